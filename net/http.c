@@ -1,6 +1,7 @@
 #include "net/http.h"
 
 #include "log/typed.h"
+#include "net/url.h"
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
@@ -126,40 +127,26 @@ void dsdn_http_free(struct dsdn_http *http)
     free(http);
 }
 
-static bool has_part(CURLU *url, CURLUPart part)
-{
-    char *text = NULL;
-    bool has = curl_url_get(url, part, &text, 0) == CURLUE_OK && text && *text;
-    curl_free(text);
-    return has;
-}
-
 int dsdn_http_check(const char *text, struct dsdn_error *error)
 {
     const char *what = NULL;
-    char *scheme = NULL;
-    CURLU *url = curl_url();
-    if (!url) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a URL");
-    if (curl_url_set(url, CURLUPART_URL, text, CURLU_NON_SUPPORT_SCHEME) || !has_part(url, CURLUPART_HOST))
+    struct dsdn_url url;
+    if (!dsdn_url_parse(text, &url))
         what = "invalid URL; use the form http://localhost:26658";
-    else if (curl_url_get(url, CURLUPART_SCHEME, &scheme, 0) ||
-             (strcmp(scheme, "http") != 0 && strcmp(scheme, "https") != 0))
+    else if (strcmp(url.scheme, "http") != 0 && strcmp(url.scheme, "https") != 0)
         what = "the URL must start with http:// or https://";
-    else if (has_part(url, CURLUPART_USER) || has_part(url, CURLUPART_PASSWORD) ||
-             has_part(url, CURLUPART_QUERY) || has_part(url, CURLUPART_FRAGMENT))
+    else if (url.has_user || url.has_query || url.has_fragment)
         what = "the URL must not contain a user, password or query; pass a token in a file or the environment";
-    curl_free(scheme);
-    curl_url_cleanup(url);
     return what ? dsdn_fail(error, DSDN_E_USAGE, "%s", what) : DSDN_OK; /* the text may hold a secret */
 }
 
-void dsdn_http_shown(const char *url, char *out, size_t cap)
+void dsdn_http_shown(const char *text, char *out, size_t cap)
 {
-    const char *host = strstr(url, "://");
-    size_t len = host ? (size_t)(host - url) + 3 : 0;
-    len += strcspn(url + len, "/?#");
-    bool more = strlen(url + len) > 1;
-    snprintf(out, cap, "%.*s%s", (int)len, url, more ? "/..." : "");
+    struct dsdn_url url;
+    if (dsdn_url_parse(text, &url))
+        snprintf(out, cap, "%s://%s%s%s", url.scheme, url.host, url.port, dsdn_url_is_origin(&url) ? "" : "/...");
+    else
+        snprintf(out, cap, "%s", *text ? "an invalid URL" : "");
 }
 
 static bool is_https(const char *url)
@@ -169,16 +156,10 @@ static bool is_https(const char *url)
 
 static bool is_loopback(const char *text)
 {
-    char *host = NULL;
+    struct dsdn_url url;
     struct in_addr address;
-    CURLU *url = curl_url();
-    bool loopback = url && !curl_url_set(url, CURLUPART_URL, text, CURLU_GUESS_SCHEME) &&
-                    !curl_url_get(url, CURLUPART_HOST, &host, 0) &&
-                    (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
-                     (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127));
-    curl_free(host);
-    curl_url_cleanup(url);
-    return loopback;
+    return dsdn_url_parse(text, &url) && (strcasecmp(url.host, "localhost") == 0 || strcmp(url.host, "[::1]") == 0 ||
+                                          (inet_pton(AF_INET, url.host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127));
 }
 
 bool dsdn_http_exposed(const char *url)

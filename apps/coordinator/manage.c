@@ -4,10 +4,10 @@
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "net/clock.h"
+#include "net/url.h"
 #include "services/coordinator/words.h"
 #include "sinks/publish/registration.h"
 
-#include <ctype.h>
 
 enum { PAUSE_MS = 50, PATIENCE_MS = 120000, NONCES_AHEAD = 16 };
 
@@ -50,14 +50,16 @@ static int show(const struct settings *c, const char *path, const struct dsdn_te
 static int show_one(const struct settings *c, const char *before, const char *typed, const char *after,
                     struct dsdn_error *error)
 {
-    char path[1024];
-    char escaped[sizeof path + 4] = "";
-    size_t at = 0;
-    for (const unsigned char *p = (const unsigned char *)typed; *p && at < sizeof path; p++)
-        at += (size_t)snprintf(escaped + at, 4, isalnum(*p) || strchr("-._~", *p) ? "%c" : "%%%02X", *p);
-    int len = snprintf(path, sizeof path, "%s%s%s", before, escaped, after);
-    if (len >= (int)sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s...\" is too long", typed);
-    return show(c, path, NULL, error);
+    struct dsdn_text path;
+    dsdn_text_init(&path, 1023, 0);
+    dsdn_text_format(&path, "%s", before);
+    dsdn_url_encode(&path, typed, strlen(typed), "");
+    dsdn_text_format(&path, "%s", after);
+    int rc = path.failed == DSDN_E_TOO_LARGE ? dsdn_fail(error, DSDN_E_USAGE, "\"%.40s...\" is too long", typed)
+                                             : dsdn_text_status(&path, error);
+    if (!rc) rc = show(c, path.bytes, NULL, error);
+    dsdn_text_free(&path);
+    return rc;
 }
 
 /* ---- writing ---- */

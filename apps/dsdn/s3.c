@@ -7,6 +7,7 @@
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "net/http.h"
+#include "net/url.h"
 #include "services/host/s3_directory.h"
 #include "sinks/s3/sigv4.h"
 
@@ -273,14 +274,13 @@ static int presign(const struct command *c, struct dsdn_error *error)
 static int read_endpoint(struct command *c, struct dsdn_error *error)
 {
     const char *url = own.endpoint ? own.endpoint : "http://" S3_DEFAULT_LISTEN;
-    size_t scheme = !strncmp(url, "https://", 8) ? 8 : !strncmp(url, "http://", 7) ? 7 : 0;
-    size_t len = scheme + strspn(url + scheme, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]");
-    if (!scheme || len >= sizeof c->endpoint || url[len + (url[len] == '/')] || dsdn_http_check(url, NULL))
+    struct dsdn_url parts;
+    bool valid = !dsdn_http_check(url, NULL) && dsdn_url_parse(url, &parts) && dsdn_url_is_origin(&parts) &&
+                 !parts.host[strspn(parts.host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]")];
+    if (valid && !strcmp(parts.port, !strcmp(parts.scheme, "https") ? ":443" : ":80")) *parts.port = 0;
+    if (!valid || (size_t)snprintf(c->endpoint, sizeof c->endpoint, "%s://%s%s", parts.scheme, parts.host, parts.port) >= sizeof c->endpoint)
         return dsdn_fail(error, DSDN_E_USAGE, "--endpoint must be http://HOST[:PORT] or https://HOST[:PORT], not \"%.100s\"", url);
-    memcpy(c->endpoint, url, len);
-    c->host = c->endpoint + scheme;
-    char *port = strrchr(c->endpoint, ':');
-    if (!strcmp(port, scheme == 8 ? ":443" : ":80")) *port = 0;
+    c->host = strrchr(c->endpoint, '/') + 1;
     return DSDN_OK;
 }
 

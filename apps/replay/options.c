@@ -4,7 +4,10 @@
 #include "apps/replay/commands.h"
 #include "audit/tell/shell_line.h"
 #include "log/base.h"
+#include "net/url.h"
 #include "sinks/exec/wasi/envelope.h"
+
+#include <ctype.h>
 
 #define READING                                                                                              \
     (COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE |                \
@@ -432,11 +435,13 @@ const struct cli_option replay_options[] = {
 static void add_argument(struct shell_line *l, const char *argument)
 {
     char shown[CLI_ARGUMENT_MAX + 8];
-    const char *host = strstr(argument, "://");
-    const char *path = host ? host + 3 + strcspn(host + 3, "/?") : "";
-    size_t len = strcspn(path, "?");
-    if (len > 1) snprintf(shown, sizeof shown, "%.*s/...%s", (int)(path - argument), argument, path + len);
-    shell_line_add(l, len > 1 ? shown : argument);
+    struct dsdn_url url;
+    const char *start = strstr(argument, "://"), *query = start ? start + strcspn(start, "?") : NULL;
+    while (start && start > argument && isalpha((unsigned char)start[-1])) start--; /* past "celestia:" or "--option=" */
+    const bool hides = start && (!dsdn_url_parse(start, &url) || url.path[1]);
+    if (hides)
+        snprintf(shown, sizeof shown, "%.*s://%s%s/...%s", (int)(strstr(start, "://") - argument), argument, url.host, url.port, query);
+    shell_line_add(l, hides ? shown : argument);
 }
 
 void options_command_line(int argc, char **argv, char *out, size_t cap)

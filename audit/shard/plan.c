@@ -11,6 +11,7 @@
 #include "audit/list.h"
 #include "net/clock.h"
 #include "log/text/plural.h"
+#include "net/url.h"
 #include "statemachine/rules.h"
 #include "views/catalogue_load.h"
 
@@ -192,9 +193,9 @@ static int plan_heights(struct planner *p, struct celestia *node, struct dsdn_er
 {
     uint64_t first = 0, last = 0;
     struct place to;
-    const char *scheme = strstr(node->url, "://"), *host = scheme ? scheme + 3 : node->url, *rest = host + strcspn(host, "/@#");
+    struct dsdn_url url;
     p->plan.mode = SHARD_HEIGHTS;
-    p->plan.source = !*rest || strcmp(rest, "/") == 0 ? p->options->arguments.items[1] : NULL;
+    p->plan.source = dsdn_url_parse(node->url, &url) && dsdn_url_is_origin(&url) ? p->options->arguments.items[1] : NULL;
     int rc = options_place("to", p->options->to, PLACE_HEIGHT | PLACE_TIME, &to, error);
     if (!rc) rc = celestia_end(node, &last, error);
     if (!rc) rc = first_height(p, node, &first, error);

@@ -4,6 +4,7 @@
 #include "log/typed.h"
 #include "net/clock.h"
 #include "net/http.h"
+#include "net/url.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -157,26 +158,17 @@ static int attempt(struct exchange *x, struct dsdn_error *error)
 
 /* ---- redirects ---- */
 
-static const char *host_of(const char *url, char buffer[URL_CAP])
-{
-    dsdn_http_shown(url, buffer, URL_CAP);
-    char *host = strstr(buffer, "://");
-    host = host ? host + strlen("://") : buffer;
-    host[strcspn(host, *host == '[' ? "]" : ":/")] = 0;
-    return host;
-}
-
 /* Gateways serve each ID from a subdomain of its own.  A server must not send us to other machines of our
  * network. */
 static bool may_follow(const char *server, const char *target)
 {
-    char buffers[2][URL_CAP];
+    struct dsdn_url own, next;
     if (strlen(target) >= URL_CAP || dsdn_http_check(target, NULL) ||
         (dsdn_http_exposed(target) && !dsdn_http_exposed(server)))
         return false;
-    const char *own = host_of(server, buffers[0]), *host = host_of(target, buffers[1]),
-               *parent = strchr(host, '.');
-    return strcasecmp(host, own) == 0 || (parent && strcasecmp(parent + 1, own) == 0);
+    if (!dsdn_url_parse(server, &own) || !dsdn_url_parse(target, &next)) return false;
+    const char *parent = strchr(next.host, '.');
+    return strcasecmp(next.host, own.host) == 0 || (parent && strcasecmp(parent + 1, own.host) == 0);
 }
 
 static int follow(struct exchange *x, uint32_t redirect_cnt, struct dsdn_error *error)

@@ -3,10 +3,10 @@
 #include "client/folders/backup.h"
 #include "client/folders/private.h"
 #include "log/text/number.h"
+#include "net/url.h"
 
 #include <assert.h>
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 
 #define ATTRIBUTE  ":backup"
@@ -154,6 +154,7 @@ static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
                                              {"databases", TEXT, OF_RESULT(databases)},
                                              {.name = NULL}};
 
+/* The format escapes other bytes than a URL does, and in lower case. */
 static void put_line(struct dsdn_text *t, const char *name, const char *value)
 {
     if (!value) return;
@@ -187,21 +188,6 @@ void backup_record_encode(const struct backup_record *r, struct dsdn_text *t)
     dsdn_text_format(t, LAST_LINE "\n");
 }
 
-static bool unescape(char *value)
-{
-    uint8_t *to = (uint8_t *)value;
-    for (const char *at = value; *at; at++) {
-        uint8_t byte = (uint8_t)*at;
-        if (byte == '%') {
-            if (!at[1] || sodium_hex2bin(&byte, 1, at + 1, 2, NULL, NULL, NULL) != 0 || !byte) return false;
-            at += 2;
-        }
-        *to++ = byte;
-    }
-    *to = 0;
-    return true;
-}
-
 static bool take_value(const struct field *field, void *member, const char *value)
 {
     if (field->kind == NUMBER) return text_number(value, member);
@@ -223,7 +209,7 @@ static bool take_value(const struct field *field, void *member, const char *valu
 static bool take_line(struct backup_record *r, char *value)
 {
     const char *name = strsep(&value, " ");
-    if (!value || !unescape(value)) return false;
+    if (!value || !dsdn_url_decode(value)) return false;
     bool begins_result = strcmp(name, RESULT_FIELDS->name) == 0;
     if ((begins_result || strcmp(name, "path") == 0) && *value != '/') return false;
     if (begins_result && backup_record_add(r, &(struct backup_result){0}, NULL)) return false;

@@ -2,6 +2,7 @@
 #include "client/deploy/private.h"
 
 #include "client/deploy/layout.h"
+#include "net/url.h"
 #include "sinks/gateway/site_path.h"
 
 #include <stdlib.h>
@@ -37,18 +38,6 @@ static const char *host_of(const char *url)
     return strncmp(url, "//", 2) == 0 ? url + 2 : NULL;
 }
 
-static void decode_percents(char *text)
-{
-    char *out = text;
-    for (; *text; text++) {
-        uint8_t byte;
-        bool is_escape = *text == '%' && text[1] && text[2] && dsdn_hex_decode(text + 1, 1, &byte);
-        *out++ = (char)(is_escape ? byte : *text);
-        if (is_escape) text += 2;
-    }
-    *out = 0;
-}
-
 static void remove_dot_segments(char *path)
 {
     size_t len = 0;
@@ -72,7 +61,7 @@ static void resolve(const char *base, const char *url, char path[PATH_CAP])
     int kept = *url == '/' ? 0 : (int)(layout_last_part(base) - base);
     url += *url == '/';
     (void)snprintf(path, PATH_CAP, "%.*s%.*s", kept, base, (int)strcspn(url, "?#"), url);
-    decode_percents(path + kept);
+    (void)dsdn_url_decode(path + kept); /* a gateway leaves a malformed escape too */
     remove_dot_segments(path);
 }
 

@@ -48,7 +48,8 @@ static void cut_suffix(char *text, const char *suffix)
         text[len - strlen(suffix)] = 0;
 }
 
-/* git@host:a/b.git and https://token@host/a/b both become host/a/b. */
+/* git@host:a/b.git and https://token@host/a/b both become host/a/b.  The first is no URL, and the result
+ * goes into a stored hash, so it must not depend on the version of libcurl. */
 static const char *normalize_remote(char *url)
 {
     char *scheme_end = strstr(url, "://");

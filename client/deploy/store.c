@@ -2,6 +2,8 @@
 
 #include "client/folders/address.h"
 #include "client/folders/meter.h"
+#include "net/http.h"
+#include "net/url.h"
 #include "roles/storage/chunk.h"
 #include "sinks/buckets/stream.h"
 #include "sinks/gateway/label.h"
@@ -63,18 +65,15 @@ int store_select(struct store *s, const char *name, struct dsdn_error *error)
 
 int store_site_url(const char *gateway, const uint8_t site[32], char url[DEPLOY_URL_CAP], struct dsdn_error *error)
 {
-    char label[SITE_LABEL_LEN + 1], name[SITE_HOST_CAP], authority[SITE_HOST_CAP];
+    char label[SITE_LABEL_LEN + 1], name[SITE_HOST_CAP];
+    struct dsdn_url parts;
     if (!gateway) gateway = DEPLOY_GATEWAY;
-    int scheme = strncmp(gateway, "https://", 8) == 0 ? 8 : strncmp(gateway, "http://", 7) == 0 ? 7 : 0;
-    const char *host = gateway + scheme, *end = host + strcspn(host, "/");
-    size_t skip = strncmp(host, "[::1]", 5) == 0 ? 5 : strncmp(host, "127.0.0.1", 9) == 0 && strchr(":/", host[9]) ? 9 : 0;
-    (void)snprintf(authority, sizeof authority, "%s%.*s", skip ? "localhost" : "", (int)(end - host - (ptrdiff_t)skip), host + skip);
-    const char *port = authority + strcspn(authority, ":");
-    if (!scheme || (*end && end[1]) || !site_host_parse(authority, name) || !name[strspn(name, "0123456789.")] || strlen(port) > 6 ||
-        (*port && port[1 + strspn(port + 1, "0123456789")]))
+    const bool is_origin = !dsdn_http_check(gateway, NULL) && dsdn_url_parse(gateway, &parts) && dsdn_url_is_origin(&parts);
+    const bool is_local = is_origin && (strcmp(parts.host, "[::1]") == 0 || strcmp(parts.host, "127.0.0.1") == 0);
+    if (!is_origin || !site_host_parse(is_local ? "localhost" : parts.host, name) || !name[strspn(name, "0123456789.")])
         return dsdn_fail(error, DSDN_E_USAGE, "the gateway's URL must have the domain of its sites and no path, such as https://example.net, not \"%.100s\"", gateway);
     site_label(site, label);
-    (void)snprintf(url, DEPLOY_URL_CAP, "%.*s%s.%s%.6s/", scheme, gateway, label, name, port);
+    (void)snprintf(url, DEPLOY_URL_CAP, "%.5s://%s.%s%.6s/", parts.scheme, label, name, parts.port);
     return DSDN_OK;
 }
 

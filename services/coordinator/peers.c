@@ -1,6 +1,7 @@
 #include "services/coordinator/peers.h"
 
 #include "net/http.h"
+#include "net/url.h"
 #include "services/coordinator/committee_private.h"
 
 enum { FIRST_INTERVAL_MS = 100, INTERVAL_MAX_MS = 60000 };
@@ -156,8 +157,8 @@ static void write_emergency(const char *layers, struct dsdn_text *t)
     char url[PEER_URL_CAP] = "";
     const char *named = strstr(layers, prefix), *start = named ? named + strlen(prefix) : "";
     (void)snprintf(url, sizeof url, "%.*s", (int)strcspn(start, " "), start);
-    const char *host = strstr(url, "://"), *path = host ? strchr(host + 3, '/') : NULL;
-    if (path && strcmp(path, "/witness") == 0)
+    struct dsdn_url parts;
+    if (dsdn_url_parse(url, &parts) && strcmp(parts.path, "/witness") == 0 && !parts.has_user && !parts.has_query && !parts.has_fragment)
         dsdn_text_string(t, url);
     else
         dsdn_text_null(t);

@@ -3,6 +3,7 @@
 #include "log/io.h"
 #include "log/json_value.h"
 #include "net/address.h"
+#include "net/url.h"
 
 #include <netdb.h>
 #include <stdio.h>
@@ -74,19 +75,23 @@ void coordinators_close(struct coordinators *c)
 
 /* ---- which reported addresses are used ---- */
 
-enum scope { SCOPE_GLOBAL, SCOPE_HOST, SCOPE_LINK };
+enum scope { SCOPE_GLOBAL, SCOPE_HOST, SCOPE_LINK, SCOPE_INVALID };
 
-/* Of a URL or HOST:PORT.  Names other than localhost count as global. */
+/* Of a URL or HOST:PORT.  Names count as global, except localhost and those below it, which libcurl leads to this host. */
 static enum scope scope_of(const char *address)
 {
     static const uint8_t zeros[16], v4[12] = {[10] = 0xff, 0xff};
     struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM}, *found;
-    const char *scheme = strstr(address, "://"), *start = scheme ? scheme + 3 : address;
-    bool bracket = *start == '[';
-    char host[256];
+    char text[COORDINATOR_URL_CAP + sizeof "http://"];
+    struct dsdn_url url;
     uint8_t ip[16];
-    (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(start + bracket, bracket ? "]" : ":/"), start + bracket);
-    if (strcasecmp(host, "localhost") == 0) return SCOPE_HOST;
+    (void)snprintf(text, sizeof text, "%s%s", strchr(address, '/') ? "" : "http://", address);
+    if (!dsdn_url_parse(text, &url)) return SCOPE_INVALID;
+    char *host = url.host + (*url.host == '[');
+    size_t len = strcspn(host, "]");
+    host[len - (len && host[len - 1] == '.')] = 0;
+    const char *dot = strrchr(host, '.');
+    if (strcasecmp(dot ? dot + 1 : host, "localhost") == 0) return SCOPE_HOST;
     if (getaddrinfo(host, NULL, &hints, &found) != 0) return SCOPE_GLOBAL;
     dsdn_address_of(found->ai_addr, ip);
     freeaddrinfo(found);

@@ -1,5 +1,7 @@
 #include "sinks/gateway/http.h"
 
+#include "net/url.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -245,11 +247,10 @@ void dsdn_http_save(const char *name, bool save, char out[DSDN_HTTP_SAVE_MAX])
         if (plain) out[at] = *p;
         at++;
     }
-    at += (size_t)snprintf(out + at, DSDN_HTTP_SAVE_MAX - at, "\"; filename*=UTF-8''");
-    for (const char *p = name; *p; p++)
-        if (isalnum((unsigned char)*p) || strchr("-._~", *p))
-            out[at++] = *p;
-        else
-            at += (size_t)snprintf(out + at, DSDN_HTTP_SAVE_MAX - at, "%%%02X", (unsigned char)*p);
-    out[at] = 0;
+    struct dsdn_text exact; /* it is left out if there is no memory */
+    dsdn_text_init(&exact, DSDN_HTTP_SAVE_MAX - at - sizeof "\"", 0);
+    dsdn_text_format(&exact, "; filename*=UTF-8''");
+    dsdn_url_encode(&exact, name, strlen(name), "");
+    (void)snprintf(out + at, DSDN_HTTP_SAVE_MAX - at, "\"%s", exact.failed ? "" : exact.bytes);
+    dsdn_text_free(&exact);
 }

@@ -1,9 +1,9 @@
 #include "sinks/gateway/site_private.h"
 
+#include "net/url.h"
 #include "sinks/buckets/customer_key.h"
 #include "sinks/gateway/gzip_cache.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,31 +61,24 @@ void site_refuse(struct site_answer *a, enum site_refusal why, uint32_t retry_s)
     add_header(a, "Retry-After", a->retry);
 }
 
-static char *put_encoded(char *out, const char *text, const char *kept)
-{
-    for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
-        if (isalnum(*c) || strchr(kept, *c))
-            *out++ = (char)*c;
-        else
-            out += snprintf(out, 4, "%%%02X", *c);
-    }
-    *out = 0;
-    return out;
-}
-
 /* The location is relative, so it cannot name another host, and it is right under a proxy's prefix. */
 void site_redirect(struct site_answer *a, const char *path, const char *query)
 {
     bool folder = *path && site_path_is_folder(path);
     const char *slash = memrchr(path, '/', strlen(path) - folder), *name = slash ? slash + 1 : path;
     if (!query || strlen(query) > QUERY_MAX) query = "";
-    if (!(a->location = malloc(3 * (strlen(name) + strlen(query)) + sizeof ".//?"))) {
+    struct dsdn_text location;
+    dsdn_text_init(&location, 3 * (strlen(name) + strlen(query)) + sizeof ".//?", 0);
+    dsdn_text_format(&location, "%s", folder ? "../" : "./");
+    dsdn_url_encode(&location, name, strlen(name) - folder, "");
+    dsdn_text_format(&location, "%s%s", folder ? "" : "/", *query ? "?" : "");
+    dsdn_url_encode(&location, query, strlen(query), "!$&'()*+,;=:@/?%[]");
+    if (location.failed) {
+        dsdn_text_free(&location);
         site_refuse(a, SITE_BUSY, 0);
         return;
     }
-    char *end = put_encoded(stpcpy(a->location, folder ? "../" : "./"), name, "-._~/");
-    end = folder ? end - 1 : stpcpy(end, "/");
-    put_encoded(stpcpy(end, *query ? "?" : ""), query, "-._~!$&'()*+,;=:@/?%[]");
+    a->location = location.bytes;
     begin_answer(a, 301, "no-cache");
     add_header(a, "Location", a->location);
 }

@@ -1,6 +1,7 @@
 #include "sinks/s3/request.h"
 
 #include "log/text/number.h"
+#include "net/url.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -9,37 +10,9 @@ enum { HEADER_LINES_MAX = 1024, HEAD_MAX = 64 << 10 };
 
 /* ---- percent-encoding ---- */
 
-static bool percent_decode(char *text, bool plus_is_space)
-{
-    char *out = text;
-    for (const char *in = text; *in; in++) {
-        uint8_t byte = plus_is_space && *in == '+' ? ' ' : (uint8_t)*in;
-        if (byte == '%') {
-            if (!in[1] || !dsdn_hex_decode(in + 1, 1, &byte) || !byte) return false;
-            in += 2;
-        }
-        *out++ = (char)byte;
-    }
-    *out = 0;
-    return true;
-}
-
-static bool is_unreserved(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
-}
-
 void s3_url_encode(struct dsdn_text *out, const char *text, size_t len, bool keep_slash)
 {
-    static const char digits[] = "0123456789ABCDEF";
-    size_t from = 0;
-    for (size_t i = 0; i < len; i++) {
-        if (is_unreserved(text[i]) || (keep_slash && text[i] == '/')) continue;
-        dsdn_text_put(out, text + from, i - from);
-        dsdn_text_put(out, (char[]){'%', digits[(uint8_t)text[i] >> 4], digits[text[i] & 15]}, 3);
-        from = i + 1;
-    }
-    dsdn_text_put(out, len ? text + from : "", len - from);
+    dsdn_url_encode(out, text, len, keep_slash ? "/" : "");
 }
 
 bool s3_form_parse(char *text, struct dsdn_pair *pairs, size_t cap, size_t *cnt)
@@ -47,8 +20,9 @@ bool s3_form_parse(char *text, struct dsdn_pair *pairs, size_t cap, size_t *cnt)
     for (*cnt = 0; text;) {
         char *value = strsep(&text, "&");
         if (!*value) continue;
+        for (char *plus = value; (plus = strchr(plus, '+'));) *plus = ' ';
         char *name = strsep(&value, "=");
-        if (*cnt == cap || !percent_decode(name, true) || (value && !percent_decode(value, true))) return false;
+        if (*cnt == cap || !dsdn_url_decode(name) || (value && !dsdn_url_decode(value))) return false;
         pairs[(*cnt)++] = (struct dsdn_pair){name, value ? value : ""};
     }
     return true;
@@ -206,7 +180,7 @@ static int read_head(struct s3_request *r, const struct dsdn_http_head *head, co
     r->method = keep(&pool, head->method, strlen(head->method));
     r->raw_path = keep(&pool, head->target, path_len);
     r->raw_query = keep(&pool, query, strlen(query));
-    if (*path != '/' || !percent_decode(path, false) ||
+    if (*path != '/' || !dsdn_url_decode(path) ||
         !s3_form_parse(keep(&pool, query, strlen(query)), params, S3_PARAMS_MAX, &r->param_cnt))
         return s3_fail(failure, S3_INVALID_URI);
     /* A signature does not cover the order of parameters, so the order must not matter. */
@@ -251,7 +225,7 @@ int s3_source_parse(const char *header, struct s3_source *source, struct s3_fail
     size_t cnt;
     if (!copy_into(text, sizeof text, header)) return s3_fail(failure, S3_KEY_TOO_LONG);
     key = strsep(&query, "?");
-    if (!percent_decode(key, false) || !s3_form_parse(query, &version, 1, &cnt) || strcmp(version.name, "versionId") != 0 ||
+    if (!dsdn_url_decode(key) || !s3_form_parse(query, &version, 1, &cnt) || strcmp(version.name, "versionId") != 0 ||
         !copy_into(source->version, sizeof source->version, version.value))
         return s3_fail_with(failure, S3_INVALID_ARGUMENT, "x-amz-copy-source is not encoded correctly.");
     key += *key == '/';

@@ -174,7 +174,7 @@ static void urls_are_judged_and_shown_without_their_path(void **state)
         const char *url, *shown;
         bool exposed;
     } cases[] = {{"http://h:1/", "http://h:1", true},
-                 {"HTTPS://h/k", "HTTPS://h/...", false},
+                 {"HTTPS://h/k", "https://h/...", false},
                  {"http://LOCALHOST", "http://LOCALHOST", false},
                  {"http://[::1]:1", "http://[::1]:1", false},
                  {"http://127.9.0.1", "http://127.9.0.1", false},

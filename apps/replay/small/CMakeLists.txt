@@ -4,7 +4,7 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv>=1.44.2)
 
 set(patterns
-    net/clock.c net/download.c net/http.c net/http_policy.c net/http_rate.c net/lines.c net/workers.c
+    net/clock.c net/download.c net/http.c net/http_policy.c net/http_rate.c net/lines.c net/span.c net/url.c net/workers.c
     adapters/account.c adapters/da.c adapters/avail/*.c adapters/celestia/*.c adapters/p2p/ticket.c adapters/p2p/word.c
     adapters/days/checkpoints.c adapters/days/index.c adapters/days/mirror.c adapters/days/proof_archive.c
     adapters/days/proof_sections.c adapters/days/recent.c adapters/days/store.c

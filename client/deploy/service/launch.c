@@ -10,6 +10,7 @@
 #include "client/deploy/service/shipped.h"
 #include "client/images/model.h"
 #include "client/light.h"
+#include "net/url.h"
 #include "roles/storage/chunk.h"
 
 #include <stdlib.h>
@@ -103,9 +104,9 @@ static void tell_host(struct launch *l)
     bucket_id_of(&space, s->name, &bucket);
     dsdn_sign_wipe(&space);
     dsdn_object_key(bucket.owner, bucket.head, site);
-    if (store_site_url(s->options.gateway, site, url, NULL)) return;
-    const char *host = strchr(url, ':') + strlen("://");
-    word_list_add(&recipe->environment, "DSDN_HOST=%.*s", (int)strcspn(host, ":/"), host);
+    struct dsdn_url parts;
+    if (!store_site_url(s->options.gateway, site, url, NULL) && dsdn_url_parse(url, &parts))
+        word_list_add(&recipe->environment, "DSDN_HOST=%s", parts.host);
 }
 
 static int open_replaced(void *self, size_t layer, const struct layer_files **files, struct dsdn_error *error)

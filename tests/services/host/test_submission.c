@@ -267,6 +267,7 @@ static void a_remote_coordinator_cannot_name_local_addresses(void **unused)
     assert_true(coordinators_learn(
         &list, 0,
         view("{\"genesis\":\"" ZEROS "\",\"coordinators\":[\"http://127.0.0.1:1\",\"http://localhost\",\"http://[::1]:1\","
+             "\"http:/127.0.0.1:1\",\"http:///localhost\",\"http://a.localhost\","
              "\"http://169.254.0.1\",\"http://0.0.0.0\",\"file:///x\",7,\"http://b.example\"],"
              "\"quorum\":[\"127.0.0.1:1\",\"v:1\",\"x:1 emergency:y\",\"w:2\"],\"emergency\":\"https://e.example/witness\"}")));
     assert_int_equal(list.cnt, 2);
