@@ -2,6 +2,7 @@
 
 #include "log/text/number.h"
 #include "log/typed.h"
+#include "net/url.h"
 
 #include <fcntl.h>
 #include <jansson.h>
@@ -195,8 +196,8 @@ bool offer_is_url(const char *text)
 
 static int fetch_genesis(const char *url, struct dsdn_buffer *text, struct dsdn_error *error)
 {
-    const char *slash = strchr(strchr(url, '/') + 2, '/');
-    const char *path = !slash ? "/genesis" : slash[1] ? "" : "genesis";
+    struct dsdn_url parts;
+    const char *path = !dsdn_url_parse(url, &parts) || parts.path[1] ? "" : url[strlen(url) - 1] == '/' ? "genesis" : "/genesis";
     struct dsdn_http_request request = {.answer_max = DSDN_GENESIS_MAX, .timeout_ms = INDEX_MS};
     struct dsdn_error why = DSDN_ERROR_INIT;
     char shown[OFFER_URL_CAP];

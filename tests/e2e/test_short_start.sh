@@ -29,6 +29,7 @@ says libcurl lazy
 while read -r library; do
     [[ $library = libOpenCL* ]] || says "[$library]" linked
 done <lazy
+! grep -E 'libjose|libseccomp' linked || fail "dsdn loads these, and never calls them"
 
 # ---- a damaged library fails only the command that needs it ----
 mkdir broken && : >"broken/$(grep libsqlite3 lazy)"
