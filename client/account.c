@@ -42,6 +42,6 @@ int dsdn_get_balance(struct dsdn *client, const uint8_t *owner, uint64_t *spenda
 
 int dsdn_transfer_tokens(struct dsdn *client, const uint8_t to[32], uint64_t amount, uint64_t *fee, struct dsdn_error *error)
 {
-    int rc = agent_begin_light(client, AGENT_WRITES, error);
+    int rc = agent_begin_light(client, AGENT_UPKEEP, error);
     return rc ? rc : agent_end_light(client, client_transfer(client, to, amount, fee, error), error);
 }

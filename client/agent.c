@@ -6,6 +6,7 @@
 #include "client/trail.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "services/host/payer.h"
 #include "services/host/light_trips.h"
 #include "sinks/transfer/search.h"
@@ -442,7 +443,17 @@ static uint32_t turn_transfers(struct dsdn *a, uint32_t wait_ms)
 
 /* ---- calls ---- */
 
-static int begin(struct dsdn *a, enum agent_use use, bool light, struct dsdn_error *error)
+bool agent_is_outdated(const struct dsdn *a)
+{
+    return dsdn_protocol_is_outdated(dsdn_head(follower_state(&a->follower))->version);
+}
+
+int agent_require_full(const struct dsdn *a, struct dsdn_error *error)
+{
+    return dsdn_protocol_require_full(dsdn_head(follower_state(&a->follower))->version, error);
+}
+
+static int enter(struct dsdn *a, enum agent_use use, bool light, struct dsdn_error *error)
 {
     if (a->depth && use == AGENT_WRITES && a->use != AGENT_WRITES)
         return dsdn_fail(error, DSDN_E_USAGE, "a call that writes was made during a call that only reads");
@@ -459,6 +470,14 @@ static int begin(struct dsdn *a, enum agent_use use, bool light, struct dsdn_err
     if (!rc && !light && !a->connected && client_light_is_usual(a)) tell_of_log(a, TR(a, "this command searches whole tables"));
     if (!rc && !a->connected) rc = connect_follower(a, light, error);
     if (!rc) rc = catch_up(a, error);
+    return rc ? agent_end(a, rc) : DSDN_OK;
+}
+
+static int begin(struct dsdn *a, enum agent_use use, bool light, struct dsdn_error *error)
+{
+    int rc = enter(a, use == AGENT_WRITES || use == AGENT_UPKEEP ? AGENT_WRITES : AGENT_READS, light, error);
+    if (rc || use == AGENT_READS || use == AGENT_UPKEEP) return rc;
+    rc = agent_require_full(a, error);
     return rc ? agent_end(a, rc) : DSDN_OK;
 }
 

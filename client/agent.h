@@ -17,8 +17,14 @@
 
 enum { AGENT_PATH_LEN = 4096, AGENT_STRINGS = 11 };
 
-/* Calls that write wait for each other, also across processes, because each transaction needs the next nonce of one key. */
-enum agent_use { AGENT_READS, AGENT_WRITES };
+/* Calls that write wait for each other, also across processes, because each transaction needs the next nonce of one key.
+ * On an outdated network (roles/protocol.h), calls that write or plan are refused as they begin. */
+enum agent_use {
+    AGENT_READS,
+    AGENT_WRITES,
+    AGENT_PLANS,  /* reads to prepare, price or rehearse a write */
+    AGENT_UPKEEP, /* writes what an outdated network may take too, so only its transactions are checked */
+};
 
 /* An unavailable server is reported after a second, once, and again when it is back. */
 struct agent_wait {
@@ -53,7 +59,7 @@ struct dsdn {
 
     /* The current call. */
     uint32_t depth; /* of nested agent_begin */
-    enum agent_use use;
+    enum agent_use use; /* AGENT_READS or AGENT_WRITES */
     int lock; /* descriptor; -1: not taken */
     volatile sig_atomic_t stopped;
     struct dsdn_exchange transfers;
@@ -108,6 +114,10 @@ int agent_begin_light(struct dsdn *a, enum agent_use use, struct dsdn_error *err
 int agent_end(struct dsdn *a, int rc);
 void agent_disconnect(struct dsdn *a);
 
+/* Within a call.  agent_require_full is the refusal of an outdated network. */
+bool agent_is_outdated(const struct dsdn *a);
+int agent_require_full(const struct dsdn *a, struct dsdn_error *error);
+
 /* agent_turn advances the log, submissions and transfers, waiting at most wait_ms.  INTERRUPTED: the call was cancelled. */
 int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error);
 
@@ -157,6 +167,9 @@ void agent_open_tracker(struct dsdn *a);
 /* agent_next is an author's next nonce according to the log; agent_nonce is ours, counting those that this call has used. */
 uint64_t agent_next(const struct dsdn *a, const uint8_t author[32]);
 uint64_t agent_nonce(struct dsdn *a);
+
+/* agent_check_bundle refuses a transaction that an outdated network does not take.  All that is sent passes it. */
+int agent_check_bundle(const struct dsdn *a, struct dsdn_view bytes, struct dsdn_error *error);
 
 /* agent_submit offers a fee for a bundle of our key, starts to submit it and does not wait.  AGAIN: too many are unconfirmed. */
 int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_error *error);

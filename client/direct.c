@@ -51,6 +51,7 @@ int client_send_direct_signed(struct dsdn *a, struct dsdn_view bundle, struct ds
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--direct needs a Celestia node with funds: give --da, and its write token with --token-file");
     int rc = dsdn_bundle_next(bundle.bytes, &at, at + bundle.len, &watch.bundle, error);
+    if (!rc) rc = agent_check_bundle(a, bundle, error);
     if (!rc) rc = direct_post_bundle(&a->follower, bundle, &height, error);
     if (rc) return rc;
     a->applied = on_applied;

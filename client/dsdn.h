@@ -9,6 +9,9 @@
  * One thread uses a client at a time; different clients are independent.  Callbacks run on the calling thread and must not call
  * the client that invoked them.  What they receive is valid until they return.
  *
+ * On a network before protocol 7.0.0, calls read, transfer tokens and pay rent.  A write that such a network does not take fails
+ * with USAGE before anything is stored or paid (docs/reference/earlier-protocols.md).
+ *
  * Structs only grow at the end.  Set struct_size to sizeof the struct and leave unused members zero, which selects the default.
  * Token amounts are base units (10^8 to a token), times are milliseconds since 1970, and keys and IDs are 32 bytes. */
 #ifndef DSDN_CLIENT_DSDN_H
@@ -119,7 +122,7 @@ struct dsdn_put_options {
     uint32_t copies; /* 1 to 16; default 3 */
     uint32_t days;   /* rent is paid so that all files of this key last this long; default 30 */
     /* An erasure code instead of copies, such as 8 and 4: the file survives the loss of any erasure_parity nodes.  The sum is at
-     * most 16, and the network needs that many nodes (INCOMPLETE) and protocol 3.0.0 (USAGE).  Leave `copies` zero. */
+     * most 16, and the network needs that many nodes (INCOMPLETE).  Leave `copies` zero. */
     size_t erasure_data, erasure_parity;
     const char *cipher; /* "xchacha20-poly1305", the default, or "aes-256-gcm" */
     uint64_t lock_s;    /* not 0: once the file is stored, it is locked for so many seconds, as by dsdn_lock_file */
@@ -206,7 +209,7 @@ struct dsdn_lock_info {
 };
 
 /* dsdn_lock_file prepays a file's rent and locks it, or extends its lock.  Until the lock ends, nobody can delete the file or shorten
- * the lock, not even its owner.  USAGE: the network is older than protocol 6.0.0.  `info` may be NULL. */
+ * the lock, not even its owner.  USAGE: the network has no rent.  `info` may be NULL. */
 int dsdn_lock_file(struct dsdn *client, const struct dsdn_lock_options *options, struct dsdn_lock_info *info, struct dsdn_error *error);
 
 enum dsdn_copy_state { DSDN_COPY_ASSIGNED, DSDN_COPY_LIVE, DSDN_COPY_SUSPECT, DSDN_COPY_UNREACHABLE };
@@ -286,7 +289,7 @@ struct dsdn_funds {
 };
 int dsdn_get_funds(struct dsdn *client, struct dsdn_funds *funds, struct dsdn_error *error);
 
-/* From protocol 6.0.0 on, the first write makes the rent of the key and its spaces renew from its account.  dsdn_set_renewal turns
+/* The first write makes the rent of the key and its spaces renew from its account.  dsdn_set_renewal turns
  * that off or on again, for every home of the key.  USAGE: the network is older. */
 int dsdn_set_renewal(struct dsdn *client, bool on, struct dsdn_error *error);
 

@@ -7,6 +7,7 @@
 #include "client/money/funds.h"
 #include "roles/dsdn.h"
 #include "roles/governance/queries.h"
+#include "roles/protocol.h"
 #include "services/host/block_time.h"
 #include "sinks/publish/signing_request.h"
 #include "statemachine/clock.h"
@@ -44,7 +45,7 @@ uint64_t agent_nonce(struct dsdn *a)
 {
     enum { LEFT_FOR_DUTIES = 16 };
     const struct dsdn_state *s = follower_state(&a->follower);
-    bool reports = dsdn_state_v4(s) && DSDN_SETTING(s, duty_ms) && dsdn_sys_validator_find(s, a->key.public_key) != DSDN_NO_ROW;
+    bool reports = DSDN_SETTING(s, duty_ms) && dsdn_sys_validator_find(s, a->key.public_key) != DSDN_NO_ROW;
     bool is_node = dsdn_node_find(s, a->key.public_key) != DSDN_NO_ROW;
     uint64_t next = agent_next(a, a->key.public_key) + (reports || is_node ? LEFT_FOR_DUTIES : 0);
     if (!a->nonce) a->nonce = client_soft_nonce(a);
@@ -52,8 +53,28 @@ uint64_t agent_nonce(struct dsdn *a)
     return a->nonce;
 }
 
+int agent_check_bundle(const struct dsdn *a, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    const uint64_t version = dsdn_head(follower_state(&a->follower))->version;
+    const uint8_t *at = bytes.bytes, *end = at + bytes.len;
+    struct dsdn_bundle bundle;
+    struct dsdn_frame frame;
+    if (!dsdn_protocol_is_outdated(version)) return DSDN_OK;
+    int rc = dsdn_bundle_next(bytes.bytes, &at, end, &bundle, error);
+    if (rc) return rc;
+    at = bundle.events;
+    for (uint32_t i = 0; !rc && i < bundle.event_count; i++) {
+        if ((rc = dsdn_frame_next(bytes.bytes, &at, end, &frame, error))) break;
+        const int event = dsdn_event_find(&dsdn_event_table, frame.type);
+        rc = event < 0 ? dsdn_protocol_require_full(version, error) : dsdn_protocol_require_event(version, (uint32_t)event, error);
+    }
+    return rc;
+}
+
 static int track(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)
 {
+    int rc = agent_check_bundle(a, bundle, error);
+    if (rc) return rc;
     client_funds_mark(a);
     return tracker_submit(&a->tracker, bundle, clock_ticks() + a->timeout_ms, &a->sent, error);
 }
@@ -154,7 +175,8 @@ static int add_event(const struct dsdn *a, struct dsdn_batch_builder *b, const s
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[e->event];
     uint8_t version = dsdn_event_newest(desc, dsdn_head(follower_state(&a->follower))->version), payload[65536];
     uint32_t len;
-    int rc = dsdn_event_encode(desc, version, e->fields, payload, sizeof payload, &len, error);
+    int rc = dsdn_protocol_require_event(dsdn_head(follower_state(&a->follower))->version, e->event, error); /* it may have no version yet */
+    if (!rc) rc = dsdn_event_encode(desc, version, e->fields, payload, sizeof payload, &len, error);
     return rc ? rc : dsdn_batch_builder_event(b, desc->type, version, payload, len, error);
 }
 
@@ -263,7 +285,7 @@ static int submit_request(struct dsdn *a, struct dsdn_view json, struct send_opt
 int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_options options,
                          struct dsdn_submitted *submitted, struct dsdn_error *error)
 {
-    int rc = begin_submission(a, AGENT_WRITES, submitted, error);
+    int rc = begin_submission(a, AGENT_UPKEEP, submitted, error);
     if (rc) return rc;
     if (signing_request_is(json)) return end_submission(a, submit_request(a, json, options, error), submitted);
     const struct safety safety = client_safety(a, options.unsafe);

@@ -90,7 +90,7 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     if (rc || is_ledger) return rc;
     if (own.atomic) return dsdn_fail(error, DSDN_E_USAGE, "--atomic is only for a ledger; pass its module with --catalogue");
     if (own.reference) return dsdn_fail(error, DSDN_E_USAGE, "--reference is only for a ledger; pass its module with --catalogue");
-    rc = session_begin(&s, options, AGENT_WRITES, error);
+    rc = session_begin(&s, options, AGENT_UPKEEP, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
         (void)fputs("note: to send to a ledger with native rules, pass its module with --catalogue FILE.so\n",
                     stderr);

@@ -69,7 +69,7 @@ int adopt_nodes(const struct options *o, const struct adopt_changes *changes, co
         if (!adoption_code_parse(codes[i], &nodes[i].code, &why)) continue;
         return cnt > 1 ? dsdn_fail(error, why.code, "code %u: %s", i + 1, why.message) : client_fail(error, &why);
     }
-    int rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error);
+    int rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_UPKEEP, error);
     if (!rc) rc = client_adopt_plan(s.client, changes, nodes, cnt, &price, error);
     if (rc) return session_close(&s, rc);
     print_plan(nodes, cnt, &price);

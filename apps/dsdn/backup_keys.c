@@ -220,7 +220,11 @@ int command_backup_keys(const struct options *o, const struct backup_key_flags *
                          "--servers, --revoke, --install-key and --monitor take no paths");
     if (o->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "this form of backup has no dry run");
     if (flags->monitor) return backup_monitor(o, flags, error);
-    int rc = session_begin_light(&s, o, flags->limit || flags->revoke ? AGENT_WRITES : AGENT_READS, error);
+    int rc = session_begin_light(&s, o,
+                                 flags->limit    ? AGENT_WRITES
+                                 : flags->revoke ? AGENT_UPKEEP
+                                                 : AGENT_READS,
+                                 error);
     if (!rc && flags->limit) rc = enrol(&s, arguments->items[1], limit, error);
     if (!rc && flags->revoke) rc = revoke_server(s.client, flags->revoke, error);
     if (!rc && flags->ticket) rc = take_ticket(&s, flags->ticket, error);

@@ -276,7 +276,7 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
     if (d->spec.runs == INTENT_RUNS_HERE && d->spec.site) agent_info(s->client, "%s", spoken("Its handler runs only on this machine, in `dsdn open`."));
     s->omits_far_dates = d->intent.type == INTENT_SERVICE && !own.verbose;
     print_space_deletion_date(s);
-    if (d->intent.type == INTENT_SERVICE) print_service_end(s, d);
+    if (d->intent.type == INTENT_SERVICE) client_describe_time(answer_details(), "ends_ms", d->ends_ms);
 }
 
 static int deploy(struct session *s, const char *argument, struct dsdn_error *error)

@@ -6,8 +6,6 @@
 #include "client/deploy/deploy.h"
 
 struct deploy_options options_for_deploy(struct session *s, const char *name);
-/* service.c: says how long a service that has just been deployed runs. */
-void print_service_end(struct session *s, const struct deployment *d);
 
 /* print_deployments only warns if they cannot be read, unless it is interrupted. */
 int print_deployments(struct session *s, struct dsdn_error *error);

@@ -47,7 +47,7 @@ static void advise_early(struct advice *a, const struct planned_change *plan)
         if (dsdn_load64_be(p->effective) != plan->height) continue;
         (void)snprintf(a->reason, TEXT_CAP, "The change of %s would arrive %s early",
                        rule ? rule->name : "a parameter", early);
-        if (rule && dsdn_state_v3(s) && dsdn_parameter_guarded(rule)) { /* its notice begins again */
+        if (rule && dsdn_parameter_guarded(rule)) { /* its notice begins again */
             uint64_t least =
                 dsdn_mul_div_up(dsdn_parameter_wait(s, rule, p->value), a->check.block_ms, HOUR_MS) + 1;
             (void)snprintf(a->command, TEXT_CAP,

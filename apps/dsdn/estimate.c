@@ -212,7 +212,7 @@ static int tell_bill(struct dsdn *a, const struct job *j, struct dsdn_error *err
     say_line(spoken("run          at most %s tokens, on %s"), cli_tokens_text(bill.most, one), SPOKEN_COUNTED(j->asks.replicas, "node", "nodes"));
     say_line(spoken("in all       at most %s tokens, including %s for storing the program, input and store"),
              cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
-    if (client_job_allowed(j, a, &lacks) || client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
+    if (client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
     if (lacks.code) client_describe_name(t, "cannot_run", lacks.message);
     return DSDN_OK;
 }
@@ -336,16 +336,16 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
     bool module;
     if (!named.items[0] == !typed->cnt) return dsdn_fail(error, DSDN_E_USAGE, "name one file, as an argument or with --file; see `dsdn help estimate`");
     if (local_image_is_reference(arguments->items[0])) {
-        int rc = session_begin(&v.session, options, AGENT_READS, error);
+        int rc = session_begin(&v.session, options, AGENT_PLANS, error);
         return session_close(&v.session, rc ? rc : tell_image(&v.session, arguments, error));
     }
     if (own.measure && !is_program(arguments->items[0]))
         return dsdn_fail(error, DSDN_E_USAGE, "--measure needs a program, and %.200s is not one", arguments->items[0]);
     if (arguments->cnt > 1 && !is_program(arguments->items[0]))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
-    int rc = is_folder(arguments->items[0])              ? visit_open(&v, options, false, error)
-             : is_runnable(arguments->items[0], &module) ? session_begin(&v.session, options, AGENT_READS, error)
-                                                         : session_begin_light(&v.session, options, AGENT_READS, error);
+    int rc = is_folder(arguments->items[0])              ? visit_open_as(&v, options, (struct client_space_options){.plans = true}, error)
+             : is_runnable(arguments->items[0], &module) ? session_begin(&v.session, options, AGENT_PLANS, error)
+                                                         : session_begin_light(&v.session, options, AGENT_PLANS, error);
     if (!rc) rc = options_for_put(options, arguments->items[0], readers, &put, error);
     if (!rc) rc = v.space ? folder_measure(&v.folders, put.path, &bytes, &files, error) : client_quote_prepare(&put, error);
     if (!rc)

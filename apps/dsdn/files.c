@@ -94,6 +94,16 @@ static void note_upload(const uint8_t *object, const struct dsdn_put_options *pu
     if (locked_ms) client_describe_time(t, "locked_ms", locked_ms);
 }
 
+static int rehearse(const struct options *o, const struct dsdn_put_options *put, struct dsdn_error *error)
+{
+    struct session s;
+    int rc = session_begin_light(&s, o, AGENT_PLANS, error);
+    if (!rc) print_dry_run("upload", put->name);
+    if (!rc && o->lock) print_dry_run("lock", put->name);
+    if (!rc) note_upload(NULL, put, o->lock ? clock_time() + put->lock_s * 1000 : 0);
+    return session_close(&s, rc);
+}
+
 static int store(const struct options *o, const struct dsdn_put_options *put, bool hashes, struct dsdn_error *error)
 {
     struct dsdn_put_options prepared = *put;
@@ -101,10 +111,7 @@ static int store(const struct options *o, const struct dsdn_put_options *put, bo
     uint8_t object[32];
     char hex[65];
     int rc = client_quote_prepare(&prepared, error);
-    if (!rc && o->dry_run) print_dry_run("upload", prepared.name);
-    if (!rc && o->dry_run && o->lock) print_dry_run("lock", prepared.name);
-    if (!rc && o->dry_run) note_upload(NULL, &prepared, o->lock ? clock_time() + put->lock_s * 1000 : 0);
-    if (rc || o->dry_run) return rc;
+    if (rc || o->dry_run) return rc ? rc : rehearse(o, &prepared, error);
     rc = session_open(&s, o, error);
     if (!rc && o->lock) lock_asks(&s);
     if (!rc) rc = dsdn_put_file(s.client, put, object, error);

@@ -52,9 +52,7 @@ static void report(const struct options *o, const struct dsdn_wasi_linked *linke
         fprintf(dsdn_output_is_stdout(o->output) ? stderr : stdout, "%s\n", hex);
     }
     if (linked->len > DSDN_WASM_MODULE_SMALL || own.large || (program && dsdn_wasm_is_large(program)))
-        fprintf(stderr, "%s\n", spoken("warning: the module is large, so it needs protocol 6.0.0 and nodes that offer 1 GiB"));
-    else if (linked->len > DSDN_WASM_MODULE_MAX_V2)
-        fprintf(stderr, "%s\n", spoken("warning: the module is larger than 4 MiB, so a network needs protocol 3.0.0 to run it"));
+        fprintf(stderr, "%s\n", spoken("warning: the module is large, so it needs nodes that offer 1 GiB"));
 }
 
 static int command_link(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

@@ -104,7 +104,8 @@ static int command_market(void *options, const struct cli_arguments *arguments, 
     if (o->owner && (trades || !arguments->cnt)) return dsdn_fail(error, DSDN_E_USAGE, "--owner is for the lists of `market`");
     const char *digits = o->owner && strlen(o->owner) < 64 && !o->owner[strspn(o->owner, "0123456789abcdefABCDEF")] ? o->owner : NULL;
     if (digits) o->owner = NULL;
-    int rc = session_begin(&s, o, trades && !o->dry_run ? AGENT_WRITES : AGENT_READS, error);
+    int rc = session_begin(&s, o, trades && !o->dry_run ? AGENT_UPKEEP : AGENT_READS, error);
+    if (!rc && (strcmp(word, "order") == 0 || strcmp(word, "publish") == 0)) rc = agent_require_full(s.client, error);
     return session_close(&s, rc ? rc : trades ? trade(&s, arguments, error) : show(&s, market_list_named(word), digits, error));
 }
 

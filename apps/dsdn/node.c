@@ -6,7 +6,6 @@
 #include "log/key_file.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
-#include "roles/duties/retire.h"
 #include "roles/rent/queries.h"
 #include "views/address.h"
 #include "views/tokens.h"
@@ -57,8 +56,6 @@ static int check(const struct options *o, const char *what, const char *name, en
         return dsdn_fail(error, DSDN_E_USAGE, "`node register` needs --zone and --addr");
     if (command == UPDATE && !own.zone && !own.address && !own.capacity_gb)
         return dsdn_fail(error, DSDN_E_USAGE, "`node update` needs --addr, --zone or --capacity-gb");
-    if (own.zone && strcmp(own.zone, DSDN_ZONE_RETIRING) == 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "the zone \"%s\" is reserved for `dsdn node retire`", own.zone);
     if (command != REGISTER && own.zone && (!*own.zone || strlen(own.zone) > ZONE_MAX))
         return dsdn_fail(error, DSDN_E_USAGE, "a zone name must have 1 to %d bytes", ZONE_MAX);
     if (command != REGISTER && own.address && (strlen(own.address) > ADDRESS_MAX || !dsdn_registration_address(own.address)))
@@ -77,7 +74,7 @@ static int register_node(struct session *s, const struct dsdn_sign_key *node, co
                                         .capacity_gb = own.capacity_gb ? own.capacity_gb : CAPACITY_GB,
                                         .datacenter = own.datacenter};
     bool active = false;
-    int rc = agent_begin(s->client, AGENT_WRITES, error);
+    int rc = agent_begin(s->client, AGENT_UPKEEP, error);
     if (!rc) rc = client_node_register(s->client, &r, &active, error);
     if (!rc) session_note_node(s, node->public_key, answer_details());
     if (!rc && active) say_line(spoken("%s is registered and active"), id);
@@ -89,7 +86,7 @@ static int update_node(struct session *s, const char *name, struct dsdn_error *e
 {
     char id[65], zone[REPORT_NAME_LEN], address[REPORT_NAME_LEN];
     uint32_t row = DSDN_NO_ROW;
-    int rc = agent_begin(s->client, AGENT_WRITES, error);
+    int rc = agent_begin(s->client, AGENT_UPKEEP, error);
     if (!rc) rc = client_node_find(s->client, name, &row, error);
     if (!rc) rc = client_node_update(s->client, row, own.zone, own.address, own.capacity_gb, error);
     if (!rc) rc = client_node_find(s->client, name, &row, error);
@@ -229,7 +226,7 @@ static int command_claim(void *options, const struct cli_arguments *arguments, s
     bool hex = what && strlen(what) == 64 && dsdn_hex_decode(what, 32, receipt);
     say_unused("--output", what && !hex && o->output, "`claim RECEIPT`");
     say_unused("--author", what && !hex && o->author, "`claim RECEIPT`");
-    int rc = session_begin(&s, o, hex && !o->output ? AGENT_WRITES : AGENT_READS, error);
+    int rc = session_begin(&s, o, hex && !o->output ? AGENT_UPKEEP : AGENT_READS, error);
     if (!rc && !what) report_claims(session_report(&s));
     if (!rc && what) rc = hex ? claim_receipt(&s, receipt, error) : claim_file(&s, what, error);
     return session_close(&s, rc);
@@ -253,7 +250,7 @@ static int command_accuse(void *options, const struct cli_arguments *arguments, 
 {
     struct session s;
     bool any = false;
-    int rc = session_begin(&s, options, AGENT_WRITES, error);
+    int rc = session_begin(&s, options, AGENT_UPKEEP, error);
     answer_list("convicted");
     if (!rc) rc = client_accuse(s.client, arguments->items, arguments->cnt, print_convicted, &any, error);
     if (!rc && !any) agent_warn(s.client, "the journals prove no new misbehavior");

@@ -105,7 +105,7 @@ int visit_rewind(void *self, struct bucket **bucket, struct dsdn_error *error)
 
 int visit_open(struct visit *v, const struct options *o, bool writes, struct dsdn_error *error)
 {
-    return visit_open_as(v, o, (struct client_space_options){.writes = writes && !o->dry_run}, error);
+    return visit_open_as(v, o, (struct client_space_options){.writes = writes && !o->dry_run, .plans = writes}, error);
 }
 
 int visit_open_as(struct visit *v, const struct options *o, struct client_space_options how, struct dsdn_error *error)

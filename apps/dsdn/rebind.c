@@ -61,7 +61,7 @@ int rebind_node(const struct options *o, const char *name, const char *node_key,
     if (node_key ? o->output != NULL : !name || !(o->output || o->dry_run))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the node must agree: give either --node-key FILE, or NODE and -o DRAFT for `dsdn approve` on its machine");
-    int rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error);
+    int rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_UPKEEP, error);
     if (!rc)
         rc = name ? client_node_expand(session_state(&s), NULL, name, node.public_key, error)
                   : dsdn_key_file_load(node_key, &node, error);

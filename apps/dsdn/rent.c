@@ -158,21 +158,9 @@ void print_funds(const struct session *s, bool as_notice)
 void print_deletion_date(const struct session *s, const uint8_t owner[32])
 {
     const struct dsdn_rent_outlook outlook = client_rent_outlook(s->client, owner);
-    char date[REPORT_DATE_LEN], paid[REPORT_DATE_LEN];
     if (outlook.deletion_ms == UINT64_MAX || outlook.warn) return; /* the warning has the date */
-    report_date(spoken, outlook.deletion_ms, date);
-    if (shows_funds(s)) {
-        const struct holdings sum = read_holdings(s);
-        tell_funds(s, &sum);
-    } else if (client_rent_renews(s->client, owner))
-        agent_info(s->client, spoken("rent renews from the payer's account, which lasts until %s at most"),
-                   date);
-    else if (outlook.arrears_ms < outlook.deletion_ms)
-        agent_info(s->client,
-                   spoken("paid until %s, with a grace period until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"),
-                   report_date(spoken, outlook.arrears_ms, paid), date);
-    else
-        agent_info(s->client, spoken("paid until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"), date);
+    const struct holdings sum = read_holdings(s);
+    tell_funds(s, &sum);
 }
 
 static void print_date_of_space(void *self, uint32_t number, const uint8_t key[32])
@@ -399,7 +387,7 @@ static int command_rent(void *options, const struct cli_arguments *arguments, st
     if (!rc && o->days && !renews) rc = dsdn_fail(error, DSDN_E_USAGE, "--days is for `rent renew`");
     if (!rc && own.metrics) rc = answer_needs_file(own.metrics, error);
     if (rc) return rc;
-    rc = session_begin_light(&s, o, action && action != &actions[DISMISS] ? AGENT_WRITES : AGENT_READS, error);
+    rc = session_begin_light(&s, o, action && action != &actions[DISMISS] ? AGENT_UPKEEP : AGENT_READS, error);
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */
     if (!rc && action && o->owner) rc = account_check_recipient(session_state(&s), dsdn_public_key(s.client), s.owner, error);
     if (rc) return session_close(&s, rc);
@@ -434,7 +422,7 @@ const struct cli_command rent_command = {
              "rent withdraw TOKENS|all\n"
              "rent dismiss",
     .doc = "Shows your balance, the rent of the next 30 days, and the date on which your data is deleted.\n"
-           "From protocol 6.0.0 on, rent renews from your account unless\n"
+           "Rent renews from your account unless\n"
            "`auto` is off, and `limit` caps what a space's gateway can spend in 30 days.  Otherwise run "
            "`renew` daily from a timer.\n"
            "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most "

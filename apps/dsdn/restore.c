@@ -35,7 +35,7 @@ static void print_step(void *self, const struct restore_step *step)
 static int open_call(struct call *c, const struct options *o, const char *address, struct dsdn_error *error)
 {
     struct visit *v = &c->visit;
-    int rc = visit_open_as(v, o, (struct client_space_options){.writes = !o->dry_run, .with_deleted = true},
+    int rc = visit_open_as(v, o, (struct client_space_options){.writes = !o->dry_run, .plans = true, .with_deleted = true},
                            error);
     v->folders.host.rewind = NULL;
     if (!rc && o->at) warn_of_future(o->at, &v->moment);

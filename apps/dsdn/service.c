@@ -206,25 +206,6 @@ static int list(struct session *s, const struct deploy_options *options, struct 
     return list_all(s, *options, false, error);
 }
 
-void print_service_end(struct session *s, const struct deployment *d)
-{
-    struct schedule schedule;
-    client_describe_time(answer_details(), "ends_ms", d->ends_ms);
-    if (!dsdn_zero32(d->service.order)) return;
-    agent_warn(
-        s->client, "%s",
-        spoken("before protocol 7.0.0, the network neither renews a service, nor pays for its /data, nor replaces its nodes"));
-    if (!schedule_open_renewal(s->client, s->options->space, &schedule, NULL) && schedule_is_on(&schedule))
-        agent_info(s->client, spoken("its nodes are paid until %s, and this machine's timer renews them"),
-                   DATE(d->ends_ms));
-    else
-        agent_warn(
-            s->client,
-            spoken(
-                "%s runs until %s; `dsdn service renew --hourly` installs a timer that renews it and replaces dead nodes"),
-            d->name, DATE(d->ends_ms));
-}
-
 /* ---- changes ---- */
 
 static int set_timer(struct session *s, struct dsdn_error *error)

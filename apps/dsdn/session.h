@@ -62,8 +62,7 @@ int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error);
 void print_rent_warnings(const struct session *s);
 void print_deletion_date(const struct session *s, const uint8_t owner[32]);
 void print_space_deletion_date(struct session *s);
-/* print_funds shows the one balance and the one date, as lines of the output or as a notice; only from
- * protocol 6.0.0 on. */
+/* print_funds shows the one balance and the one date, as lines of the output or as a notice, where rent can renew. */
 void print_funds(const struct session *s, bool as_notice);
 /* check_min_days fails with INCOMPLETE if the owner's rent, or with_spaces that of a space, lasts for less than --min-days. */
 int check_min_days(const struct session *s, bool with_spaces, struct dsdn_error *error);

@@ -44,7 +44,7 @@ static int send_order(const struct options *o, struct wallet_request request, bo
     char text[3][CLI_TOKENS_LEN];
     int rc = wallet_read(&request, &order, error);
     if (rc) return rc;
-    rc = (request.kind == PREVIEW_PAY ? session_begin_light : session_begin)(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error);
+    rc = (request.kind == PREVIEW_PAY ? session_begin_light : session_begin)(&s, o, o->dry_run ? AGENT_READS : AGENT_UPKEEP, error);
     if (rc || (rc = agent_need_holdings(s.client, error))) return session_close(&s, rc);
     struct wallet_dialogue d = session_dialogue(&s, older);
     if (older && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
@@ -88,11 +88,10 @@ static int command_validator(void *options, const struct cli_arguments *argument
 
 /* ---- queries ---- */
 
-/* `v4` is as for wallet_needs. */
-static int begin_query(struct session *s, const struct options *o, const char *v4, struct dsdn_error *error)
+static int begin_query(struct session *s, const struct options *o, struct dsdn_error *error)
 {
     int rc = session_begin(s, o, AGENT_READS, error);
-    return rc ? rc : wallet_needs(session_state(s), v4, error);
+    return rc ? rc : wallet_needs_tokens(session_state(s), error);
 }
 
 static int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -102,7 +101,7 @@ static int command_stake(void *options, const struct cli_arguments *arguments, s
     struct session s;
     if (arguments->cnt == 1) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE must be followed by a number of tokens");
     if (arguments->cnt) return send_order(o, (struct wallet_request){kind, arguments->items[0], .value = arguments->items[1]}, true, error);
-    int rc = begin_query(&s, o, NULL, error);
+    int rc = begin_query(&s, o, error);
     return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
 }
 
@@ -110,7 +109,7 @@ static int command_validators(void *options, const struct cli_arguments *argumen
 {
     struct session s;
     uint8_t key[32];
-    int rc = begin_query(&s, options, NULL, error);
+    int rc = begin_query(&s, options, error);
     if (!rc) rc = arguments->cnt ? wallet_find_validator(session_state(&s), arguments->items[0], key, error) : report_validators(session_report(&s), error);
     if (!rc && arguments->cnt) report_validator(session_report(&s), key);
     return session_close(&s, rc);
@@ -162,7 +161,7 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     struct session s;
     struct wallet_log log;
     struct statement m = {.type = type};
-    int rc = begin_query(&s, o, type == STATEMENT_REWARDS ? "delegation" : NULL, error);
+    int rc = begin_query(&s, o, error);
     uint64_t now_ms = rc ? 0 : dsdn_head(session_state(&s))->time_ms;
     if (!rc) rc = own.from ? statement_period(&m, own.from, own.to, now_ms, error) : statement_month(&m, month, now_ms, error);
     if (!rc) warn_of_excluded_day(own.to);
@@ -192,7 +191,7 @@ static int command_delegations(void *options, const struct cli_arguments *argume
     if (arguments->cnt && strcmp(arguments->items[0], "history") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "`delegations` takes only `history`; name another account with --owner");
     if (arguments->cnt) return tell_month(options, STATEMENT_REWARDS, arguments->cnt > 1 ? arguments->items[1] : NULL, error);
-    int rc = begin_query(&s, options, "delegation", error);
+    int rc = begin_query(&s, options, error);
     if (!rc) report_delegations((struct report[]){session_account(&s)});
     return session_close(&s, rc);
 }
@@ -201,7 +200,7 @@ static int command_unbonding(void *options, const struct cli_arguments *argument
 {
     struct session s;
     (void)arguments;
-    int rc = begin_query(&s, options, NULL, error);
+    int rc = begin_query(&s, options, error);
     return session_close(&s, rc ? rc : report_unbonding((struct report[]){session_account(&s)}, error));
 }
 

@@ -115,7 +115,7 @@ static int choose_key(struct client_space *s, char server[SERVER_NAME_MAX + 1], 
 static int open_remote(struct client_space *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
-    int rc = agent_begin_light(a, AGENT_READS, error);
+    int rc = agent_begin_light(a, s->options.writes || s->options.plans ? AGENT_PLANS : AGENT_READS, error);
     if (rc) return rc;
     s->loop->begun = true;
     if (s->options.writes && (rc = light_check_writing(&a->follower, error))) return rc;

@@ -19,6 +19,7 @@ enum { CLIENT_SPACE_GAP = 20 /* unknown spaces in a row that end a search */ };
 struct client_space_options {
     uint32_t number;
     bool writes;   /* it waits for other writing commands of this space, and for a running gateway to flush */
+    bool plans;    /* it only reads, to price or rehearse a write (AGENT_PLANS) */
     uint32_t days; /* of rent that is kept paid; 0: 30 */
     bool nodes_only, with_deleted; /* as in space_options.  The first also waits for the newest state of the log */
 };
@@ -38,7 +39,7 @@ struct client_space {
     struct client_space_loop *loop;
 };
 
-/* client_space_open begins a call that only reads (agent_begin), which lasts until client_space_close: the home's lock of writers is
+/* client_space_open begins a call that only reads or plans (agent_begin), which lasts until client_space_close: the home's lock of writers is
  * not taken.  A client has one space open at a time.  *space is NULL after a failure. */
 int client_space_open(struct dsdn *a, const struct client_space_options *options, struct client_space **space, struct dsdn_error *error);
 /* What is not published stays in the spool for the next writing command.  Accepts NULL. */

@@ -224,8 +224,8 @@ static int publish(struct publishing *p, const struct catalog_entry *entries, si
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "a validator's key cannot replace a catalog; publish with another key, and name it with `dsdn image delegate`");
-    int rc = image_source_allowed(a, error);
-    if (rc || (rc = read_own(p->source, error))) return rc;
+    int rc = read_own(p->source, error);
+    if (rc) return rc;
     p->catalog = p->source->catalog;
     p->terms.copies = client_work_copies(a, p->terms.copies);
     rc = add_entries(&(struct publishing){p->source, p->catalog, p->terms, &bill}, entries, cnt, error);

@@ -57,7 +57,7 @@ static int prepare(const void *self, struct job *j, struct dsdn_error *error)
         if (dsdn_zero32(j->image->manifest.layers[i].object)) j->image->files[i] = run->image->layers[i].path;
     name_manifest(j);
     int rc = client_job_limit_image(j, run->mode, error);
-    if (rc || j->local || (rc = agent_begin(a, AGENT_READS, error))) return rc;
+    if (rc || j->local || (rc = agent_begin(a, AGENT_PLANS, error))) return rc;
     rc = run->image ? client_job_find_layers(j, a, error) : check_layers(j, a, error);
     if (!rc && j->image->exact) rc = choose_machine(run, j, error);
     return agent_end(a, rc ? rc : image_source_enable(run->source, error));

@@ -2,21 +2,12 @@
 
 #include "client/catalog/publish.h"
 #include "client/light.h"
-#include "roles/rules.h"
 #include "sinks/exec/qemu/machine.h"
 #include "views/address.h"
 
 #include <stdlib.h>
 
 enum { KEY_TEXT_CAP = 128 };
-
-int image_source_allowed(const struct dsdn *a, struct dsdn_error *error)
-{
-    if (dsdn_state_rule(follower_state(&a->follower), images_are_workloads)) return DSDN_OK;
-    return dsdn_fail(
-        error, DSDN_E_USAGE,
-        "scripts and images need protocol 6.0.0, which this network has not activated; `dsdn run --local` needs no network");
-}
 
 /* ---- catalogs ---- */
 
@@ -48,8 +39,8 @@ int image_source_load(struct image_source *source, const uint8_t object[32], str
 int image_source_read(struct image_source *source, const uint8_t publisher[32], struct dsdn_error *error)
 {
     uint8_t object[32] = {0};
-    (void)dsdn_catalog_locate(follower_state(&source->client->follower), publisher, object);
-    int rc = image_source_allowed(source->client, error);
+    const bool is_published = dsdn_catalog_locate(follower_state(&source->client->follower), publisher, object);
+    int rc = is_published ? DSDN_OK : agent_require_full(source->client, error); /* publishing one is a write */
     return rc ? rc : image_source_load(source, object, error);
 }
 
@@ -216,12 +207,12 @@ static int enable(struct image_source *source, struct dsdn_error *error)
 {
     struct dsdn *a = source->client;
     uint8_t publisher[32], catalog[32] = {0};
-    int rc = image_source_allowed(a, error);
-    if (rc || !dsdn_catalog_default_publisher(&a->follower.genesis, follower_state(&a->follower), publisher) ||
+    if (!dsdn_catalog_default_publisher(&a->follower.genesis, follower_state(&a->follower), publisher) ||
         !catalog_is_automatic(source, publisher))
-        return rc;
+        return DSDN_OK;
     if (!dsdn_catalog_locate(follower_state(&a->follower), publisher, catalog)) {
-        if ((rc = catalog_publish_automatically(source, NULL, error))) return rc;
+        int rc = catalog_publish_automatically(source, NULL, error);
+        if (rc) return rc;
         (void)dsdn_catalog_locate(follower_state(&a->follower), publisher, catalog);
     }
     return catalog_await_nodes(a, catalog, error);
@@ -229,7 +220,7 @@ static int enable(struct image_source *source, struct dsdn_error *error)
 
 int image_source_enable(struct image_source *source, struct dsdn_error *error)
 {
-    int rc = agent_begin_light(source->client, AGENT_READS, error);
+    int rc = agent_begin_light(source->client, AGENT_PLANS, error);
     return rc ? rc : agent_end_light(source->client, enable(source, error), error);
 }
 
@@ -270,8 +261,7 @@ int image_source_quote(const struct image_source *source, const struct local_ima
                        struct dsdn_error *error)
 {
     struct layer_bill bill = {.files = 0};
-    int rc = image_source_allowed(source->client, error);
-    if (!rc) rc = local_image_may_leave(image, error);
+    int rc = local_image_may_leave(image, error);
     if (!rc) rc = image_source_manifest(source, image, manifest, error);
     for (uint32_t i = 0; !rc && i < manifest->layer_cnt; i++)
         if (dsdn_zero32(manifest->layers[i].object))

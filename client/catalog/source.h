@@ -50,8 +50,7 @@ int image_source_store(struct image_source *source, const struct local_image *im
                        struct dsdn_error *error);
 
 /* image_source_enable makes the nodes of a development network take images, and waits until they do and sell
- * slots for them.  Elsewhere it only checks that the protocol has images.  Call it before buying or
- * submitting. */
+ * slots for them.  Elsewhere it does nothing.  Call it before buying or submitting. */
 int image_source_enable(struct image_source *source, struct dsdn_error *error);
 
 /* image_source_machine finds the machine of a size.  With a client it may have no path yet. */
@@ -73,8 +72,6 @@ int image_source_load(struct image_source *source, const uint8_t object[32], str
 int image_source_quote(const struct image_source *source, const struct local_image *image,
                        const struct layer_terms *terms, struct dsdn_image_manifest *manifest,
                        struct dsdn_error *error);
-/* USAGE: the network's protocol has no images. */
-int image_source_allowed(const struct dsdn *a, struct dsdn_error *error);
 
 /* It is one of local_base_names. */
 bool image_source_can_build(const char *name);

@@ -190,7 +190,7 @@ static int await_free_processor(struct dsdn *a, struct dsdn_error *error)
 int deploy_schedule(struct dsdn *client, struct intent_spec *spec, struct dsdn_error *error)
 {
     struct job job = {.asks = ASKS};
-    int rc = agent_begin(client, AGENT_READS, error);
+    int rc = agent_begin(client, AGENT_PLANS, error);
     if (rc) return rc;
     job.asks.replicas = spec->nodes;
     if (spec->nodes > 1 && client_job_taken(&job, client, NULL)) {

@@ -79,10 +79,7 @@ int client_lock_parse(const char *text, uint64_t *seconds, struct dsdn_error *er
 static int check_lockable(const struct dsdn_state *s, uint64_t seconds, uint64_t replicas,
                           struct dsdn_error *error)
 {
-    if (!dsdn_locks_known(s))
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "a lock needs a network with rent and protocol 6.0.0, which this one has not activated");
+    if (!dsdn_rent_known(s)) return dsdn_fail(error, DSDN_E_USAGE, "a lock needs a network with rent, and storage is free on this one");
     if (replicas > DSDN_LOCK_REPLICAS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE,
                          "a lock covers at most %u replicas of chunks, and this file has %llu; upload it in "
@@ -313,7 +310,7 @@ int client_lock_file(struct dsdn *client, const struct dsdn_lock_options *option
     struct locking l = {.agent = client, .dry_run = dry_run};
     int rc = client_check_out(info, error);
     if (!rc) rc = client_copy_in(&l.options, sizeof l.options, options, error);
-    if (rc || (rc = agent_begin_light(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
+    if (rc || (rc = agent_begin_light(client, dry_run ? AGENT_PLANS : AGENT_WRITES, error))) return rc;
     rc = client_names_resolve(client, NULL, l.options.file, l.info.object, error);
     if (!rc) rc = lock(&l, error);
     if (!rc) client_copy_out(info, &l.info, sizeof l.info);

@@ -86,7 +86,6 @@ int client_manifest_declare(struct dsdn *a, const struct client_manifest *m, con
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_manifest_declared];
     uint8_t payload[PAYLOAD_MAX], digest[32];
     uint32_t len = 0;
-    if (!dsdn_state_v5(s)) return dsdn_fail(error, DSDN_E_USAGE, "this network has no manifests: they need protocol 5.0.0");
     int rc = dsdn_event_encode(desc, desc->version, &m->event, payload, sizeof payload, &len, error);
     if (rc) return rc;
     dsdn_tagged("dsdn/manifest/5", payload, len, digest);

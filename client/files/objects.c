@@ -184,7 +184,7 @@ int client_delete_file(struct dsdn *client, const struct dsdn_delete_options *op
     int rc = client_copy_in(&o, sizeof o, options, error);
     if (rc) return rc;
     if (!o.file) return dsdn_fail(error, DSDN_E_USAGE, "no file name or object ID was given");
-    if ((rc = agent_begin_light(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
+    if ((rc = agent_begin_light(client, dry_run ? AGENT_PLANS : AGENT_WRITES, error))) return rc;
     rc = delete_own(client, &o, dry_run, error);
     if (rc == DSDN_E_NOT_FOUND) rc = delete_of_workload(client, &o, dry_run, error);
     return agent_end_light(client, rc, error);

@@ -92,7 +92,6 @@ static int load_census(struct kept_census *kept, struct dsdn_error *error)
 int client_census_open(struct dsdn *a, struct kept_census *kept, bool resumes, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    if (!dsdn_state_v3(s)) return DSDN_OK;
     if (resumes && access(kept->path, F_OK) == 0) return load_census(kept, error);
     if (!dsdn_census_take(&kept->census, s)) return no_memory(error);
     kept->fresh = true;
@@ -317,7 +316,7 @@ int client_spare_copies(struct dsdn *a, const uint8_t object[32], struct dsdn_up
     struct sparing p = {.agent = a, .object = object, .upload = upload, .fd = -1};
     uint32_t row = object_row(&p);
     bool any = false;
-    if (row == DSDN_NO_ROW || !dsdn_state_v3(state_of(&p))) return DSDN_OK;
+    if (row == DSDN_NO_ROW) return DSDN_OK;
     uint32_t chunk_cnt = dsdn_object_at(state_of(&p), row)->chunk_count;
     /* A census that is younger than the file would only add nodes that were never passed over. */
     if (kept->census.nodes && !(known && kept->fresh)) p.natural.census = &kept->census;

@@ -145,16 +145,10 @@ uint32_t client_quote_object(const struct dsdn *a, const uint8_t *object)
     return row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row)) ? DSDN_NO_ROW : row;
 }
 
-/* Copies that the lease counts already, of an upload that goes on: the live ones, and from protocol 3.0.0 on all declared ones. */
+/* Copies that the lease counts already, of an upload that goes on. */
 static uint64_t kept(const struct dsdn_state *s, uint32_t row)
 {
-    uint64_t bytes = 0;
-    if (row != DSDN_NO_ROW && dsdn_rent_deposits(s)) return dsdn_object_at(s, row)->declared_bytes;
-    for (uint32_t i = 0; row != DSDN_NO_ROW && i < dsdn_object_at(s, row)->chunk_count; i++) {
-        uint32_t chunk = dsdn_query_chunk(s, row, i);
-        if (chunk != DSDN_NO_ROW) bytes += dsdn_rent_size(dsdn_chunk_at(s, chunk)->size, 1) * dsdn_chunk_at(s, chunk)->live_cnt;
-    }
-    return bytes;
+    return row == DSDN_NO_ROW ? 0 : dsdn_object_at(s, row)->declared_bytes;
 }
 
 static uint32_t undeclared_chunks(const struct dsdn_state *s, uint32_t row, uint32_t chunks)
@@ -211,13 +205,10 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     uint32_t row = client_quote_object(a, object);
     uint32_t objects = row == DSDN_NO_ROW, chunks = undeclared_chunks(s, row, q->chunks);
     uint64_t copies = put->copies, bytes = q->paid * copies, there = kept(s, row), now_ms = agent_now(a);
-    /* What runs out within rent_grace_ms takes nothing new, and an upload may last a while. */
     uint64_t seconds = (uint64_t)(put->days            ? put->days
                                   : a->as_work_account ? WORK_ACCOUNT_DAYS
                                                        : RENT_WRITE_DAYS) *
                        DAY_S;
-    uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
-    if (seconds < least && !dsdn_rent_deposits(s)) seconds = least; /* a deposit comes on top of the days */
     q->rented = dsdn_rent_known(s) && dsdn_storage_price(s) > 0;
     q->days = seconds / DAY_S;
     const struct dsdn_rent_view view = client_rent_view(a, owner);
@@ -225,7 +216,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     q->pay = dsdn_rent_needed(&view, dsdn_capped_sub(bytes, there), seconds);
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
     uint64_t rows = objects + chunks * (2 + copies);
-    bool opens_lease = (q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease);
+    bool opens_lease = dsdn_rent_known(s) && !dsdn_rent_lease(s, owner, now_ms, &lease);
     q->deposit = dsdn_row_deposit(s, rows);
     q->fee = dsdn_capped_add(dsdn_storage_row_price(s, rows), dsdn_row_price(s, opens_lease));
     q->fee = dsdn_capped_add(q->fee, gas_fees(a, q, objects, chunks));
@@ -297,8 +288,6 @@ int client_quote_check_erasure(const struct dsdn *a, const struct dsdn_put_optio
     uint32_t pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
     struct quote_placement plan;
     if (!pieces) return DSDN_OK;
-    if (!dsdn_state_v3(follower_state(&a->follower)))
-        return dsdn_fail(error, DSDN_E_USAGE, "erasure coding needs protocol 3.0.0, which this network has not activated; use copies");
     int rc = client_quote_placement(a, put, &plan, error);
     if (rc || plan.copies == pieces) return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the erasure code %zu+%zu needs %u nodes, but only %u can store data now; use a smaller code or copies",

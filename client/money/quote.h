@@ -52,7 +52,7 @@ struct quote_placement {
     uint64_t free_bytes;
     uint32_t nodes;         /* that take chunks */
     uint32_t copies, zones; /* that a chunk would get now */
-    uint32_t operators;     /* likewise, from protocol 3.0.0 on */
+    uint32_t operators;     /* likewise */
     struct durability durability;
 };
 int client_quote_placement(const struct dsdn *a, const struct dsdn_put_options *put, struct quote_placement *p, struct dsdn_error *error);

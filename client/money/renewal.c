@@ -229,9 +229,8 @@ static int check_known(const struct dsdn *a, struct dsdn_error *error)
 {
     if (client_is_server(a)) return dsdn_fail(error, DSDN_E_USAGE, "this home has the limited key of a server, whose owner decides what is paid");
     if (dsdn_rent_renews(follower_state(&a->follower))) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE,
-                     "rent renews itself only from protocol 6.0.0 on; on this network, run `dsdn rent renew` "
-                     "from a timer");
+    return dsdn_rent_known(follower_state(&a->follower)) ? agent_require_full(a, error)
+                                                         : dsdn_fail(error, DSDN_E_USAGE, "storage is free on this network");
 }
 
 int client_renewal_set_limit(struct dsdn *a, uint32_t space, uint64_t limit, struct dsdn_error *error)
@@ -266,6 +265,6 @@ static int set_renewal(struct dsdn *a, enum goal goal, struct dsdn_error *error)
 
 int dsdn_set_renewal(struct dsdn *client, bool on, struct dsdn_error *error)
 {
-    int rc = agent_begin_light(client, AGENT_WRITES, error);
+    int rc = agent_begin_light(client, AGENT_UPKEEP, error);
     return rc ? rc : agent_end_light(client, set_renewal(client, on ? ALL_ON : ALL_OFF, error), error);
 }

@@ -400,14 +400,14 @@ int dsdn_get_rent(struct dsdn *client, const uint8_t *owner, struct dsdn_rent_in
 
 int dsdn_pay_rent(struct dsdn *client, const uint8_t *owner, uint64_t amount, struct dsdn_error *error)
 {
-    int rc = begin_rent(client, AGENT_WRITES, error);
+    int rc = begin_rent(client, AGENT_UPKEEP, error);
     return rc ? rc : agent_end_light(client, pay_amount(client, agent_owner(client, owner), amount, error), error);
 }
 
 int dsdn_renew_rent(struct dsdn *client, const uint8_t *owner, uint32_t days, uint64_t limit, uint64_t *paid, struct dsdn_error *error)
 {
     if (paid) *paid = 0;
-    int rc = begin_rent(client, AGENT_WRITES, error);
+    int rc = begin_rent(client, AGENT_UPKEEP, error);
     return rc ? rc : agent_end_light(client, renew(client, agent_owner(client, owner), days ? days : RENEW_DAYS, limit, paid, error), error);
 }
 

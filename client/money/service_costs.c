@@ -1,7 +1,6 @@
 #include "client/money/service_costs.h"
 
 #include "client/light.h"
-#include "roles/rules.h"
 #include "services/host/light_paid.h"
 #include "services/host/payer.h"
 #include "sinks/files/renewal.h"
@@ -62,23 +61,17 @@ static void visit_leases(void *self, const char *label)
     dsdn_sign_wipe(&key);
 }
 
-static bool can_renew(const struct dsdn *a)
-{
-    return dsdn_state_rule(follower_state(&a->follower), contracts_can_renew);
-}
-
 void client_service_leases(const struct dsdn *a,
                            void (*each)(void *self, uint32_t number, const uint8_t owner[32]), void *self)
 {
-    if (can_renew(a)) client_service_labels(a, visit_leases, &(struct lease_visitor){a, each, self});
+    client_service_labels(a, visit_leases, &(struct lease_visitor){a, each, self});
 }
 
 /* ---- the contracts of nodes ---- */
 
 int client_services_fetch(struct dsdn *a, struct dsdn_error *error)
 {
-    if (!can_renew(a) || dsdn_table_is_empty(&follower_state(&a->follower)->tables[dsdn_TABLE_renewal]))
-        return DSDN_OK;
+    if (dsdn_table_is_empty(&follower_state(&a->follower)->tables[dsdn_TABLE_renewal])) return DSDN_OK;
     const struct dsdn_rent_view view = payer_rent_view(&a->follower, a->key.public_key);
     const struct dsdn_renewal own = dsdn_renewal_of(&view);
     if (light_try_paid(&a->follower, own.on ? own.payer : view.owner)) return DSDN_OK;

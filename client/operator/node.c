@@ -106,7 +106,7 @@ int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const cha
     char old_zone[ZONE_MAX + 1] = "", old_address[ADDRESS_MAX + 1] = "";
     memcpy(old_zone, dsdn_zone_at(s, n.zone)->name, ZONE_MAX);
     memcpy(old_address, n.address, n.address_len);
-    bool resumes = zone && n.retiring; /* naming a zone cancels a retirement under every protocol version */
+    bool resumes = zone && n.retiring; /* naming a zone cancels a retirement */
     if (!zone) zone = old_zone;
     if (!address) address = old_address;
     if (!capacity_gb) capacity_gb = n.capacity_gb;

@@ -6,7 +6,6 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/retire.h"
-#include "statemachine/clock.h"
 #include "views/tokens.h"
 
 #include <stdio.h>
@@ -29,16 +28,10 @@ static const struct dsdn_state *state_of(const struct retirement *r)
     return follower_state(&r->agent->follower);
 }
 
-/* Before protocol 3.0.0 a banned node cannot be marked, and its replicas are repaired without its help. */
-static bool drains(const struct dsdn_state *s, uint32_t node)
-{
-    return dsdn_retiring(s, node) || (!dsdn_state_v3(s) && dsdn_node_at(s, node)->status == DSDN_NODE_BANNED);
-}
-
 static int look(const struct retirement *r, struct dsdn_retire_progress *p, struct dsdn_error *error)
 {
     uint32_t row = dsdn_node_find(state_of(r), r->node);
-    if (row == DSDN_NO_ROW || !drains(state_of(r), row))
+    if (row == DSDN_NO_ROW || !dsdn_retiring(state_of(r), row))
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "node %.16s is no longer retiring: another command has updated or deregistered it", r->id);
     *p = dsdn_retire_progress(state_of(r), row);
@@ -128,14 +121,14 @@ static int check_departed(const struct retirement *r, uint32_t node, struct dsdn
     uint32_t cnt = 0;
     for (uint32_t row = 0; row < t->row_end; row++)
         cnt += dsdn_table_live(t, row) && !dsdn_chunk_at(s, row)->live_cnt && dsdn_chunk_short(s, row);
-    if (!dsdn_departed(s, node) || (!cnt && !dsdn_node_at(s, node)->replica_cnt)) return DSDN_OK;
+    if (!dsdn_departed(s, node) || !cnt) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "node %.16s is already deregistered, but it may hold chunks that have no live replica (%u in the "
                      "network). Keep it running so that other nodes can fetch them, and run this command again",
                      r->id, cnt);
 }
 
-/* From protocol 3.0.0 on a deregistered node keeps its replicas until they are rebuilt. */
+/* A deregistered node keeps its replicas until they are rebuilt. */
 static int check_rebuilt(struct retirement *r, uint32_t node, struct dsdn_error *error)
 {
     struct dsdn_retire_progress p = dsdn_retire_progress(state_of(r), node);
@@ -162,10 +155,8 @@ static int mark(struct retirement *r, struct dsdn_error *error)
     dsdn_hex_encode(r->node, 32, r->id);
     r->staked = dsdn_stake_of(state_of(r), r->node, r->agent->key.public_key, DSDN_NODE_ROLE_STORAGE);
     r->left = n->status == DSDN_NODE_CLOSED;
-    bool v3 = dsdn_state_v3(state_of(r));
-    if (r->left) return v3 && n->replica_cnt ? check_rebuilt(r, row, error) : check_departed(r, row, error);
-    if (drains(state_of(r), row)) return DSDN_OK;
-    if (!v3) return client_node_update(r->agent, row, DSDN_ZONE_RETIRING, NULL, 0, error);
+    if (r->left) return n->replica_cnt ? check_rebuilt(r, row, error) : check_departed(r, row, error);
+    if (dsdn_retiring(state_of(r), row)) return DSDN_OK;
     return agent_do(r->agent, dsdn_EVENT_node_retiring, &(struct dsdn_ev_node_retiring){r->node, 1}, error);
 }
 
@@ -176,7 +167,7 @@ static int deregister(struct retirement *r, struct dsdn_error *error)
     if (rc || !finished(r, &p)) return rc; /* the state has changed since the wait ended */
     rc = agent_do(r->agent, dsdn_EVENT_node_deregistered, &(struct dsdn_ev_node_deregistered){r->node}, error);
     r->left = !rc;
-    r->liable = p.chunks && dsdn_state_v3(state_of(r));
+    r->liable = p.chunks != 0;
     return rc;
 }
 

@@ -105,13 +105,9 @@ void wallet_intent(const struct wallet_order *order, uint8_t intent[32])
 
 /* ---- with a state ---- */
 
-int wallet_needs(const struct dsdn_state *s, const char *v4, struct dsdn_error *error)
+int wallet_needs_tokens(const struct dsdn_state *s, struct dsdn_error *error)
 {
-    uint64_t version = dsdn_head(s)->version;
-    if (!dsdn_stake_judged(s)) return dsdn_fail(error, DSDN_E_USAGE, "this network has no tokens: its feature level is 0");
-    if (!v4 || dsdn_state_v4(s)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "%s needs protocol 4.0.0, but this network runs %u.%u.%u; its founders can schedule the upgrade", v4,
-                     (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff), (unsigned)(version & 0xffff));
+    return dsdn_stake_judged(s) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "this network has no tokens: its feature level is 0");
 }
 
 static int check_payee(const struct dsdn_state *s, const uint8_t account[32], const uint8_t to[32], struct dsdn_error *error)
@@ -156,10 +152,7 @@ int wallet_find_validator(const struct dsdn_state *s, const char *text, uint8_t 
 
 int wallet_resolve(const struct dsdn_state *s, const uint8_t account[32], struct wallet_order *order, struct dsdn_error *error)
 {
-    static const char *const features[PREVIEW_BUMP + 1] = {
-        [PREVIEW_DELEGATE] = "delegation",    [PREVIEW_UNDELEGATE] = "delegation",            [PREVIEW_UNJAIL] = "leaving jail",
-        [PREVIEW_COMMISSION] = "a commission", [PREVIEW_DESCRIBE] = "a validator's description", [PREVIEW_VOTE] = "voting"};
-    int rc = wallet_needs(s, features[order->request.kind], error);
+    int rc = wallet_needs_tokens(s, error);
     if (rc) return rc;
     /* Only among the account's own nodes, because a stranger can make a key that begins with the same digits. */
     bool names_node = order->request.kind == PREVIEW_NODE_STAKE || order->request.kind == PREVIEW_NODE_UNSTAKE;

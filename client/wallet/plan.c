@@ -10,6 +10,7 @@
 #include "roles/duty/queries.h"
 #include "roles/gas/queries.h"
 #include "roles/governance/queries.h"
+#include "roles/protocol.h"
 #include "roles/registry/queries.h"
 #include "services/host/payer.h"
 #include "statemachine/clock.h"
@@ -76,7 +77,8 @@ static int encode(const struct job *j, uint32_t event, const void *fields)
     struct wallet_plan *plan = j->plan;
     plan->type = desc->type;
     plan->version = dsdn_event_newest(desc, dsdn_head(j->s)->version);
-    return dsdn_event_encode(desc, plan->version, fields, plan->payload, sizeof plan->payload, &plan->len, j->error);
+    int rc = dsdn_protocol_require_event(dsdn_head(j->s)->version, event, j->error);
+    return rc ? rc : dsdn_event_encode(desc, plan->version, fields, plan->payload, sizeof plan->payload, &plan->len, j->error);
 }
 
 int wallet_finish(const struct wallet_account *a, struct wallet_plan *plan, uint32_t event, const void *fields, uint64_t spent, struct dsdn_error *error)

@@ -39,8 +39,8 @@ int wallet_resolve(const struct dsdn_state *s, const uint8_t account[32], struct
 /* wallet_find_validator takes an address, a name, or at least 6 digits of a public key.  USAGE if several match; NOT_FOUND. */
 int wallet_find_validator(const struct dsdn_state *s, const char *text, uint8_t key[32], struct dsdn_error *error);
 
-/* wallet_needs fails with USAGE unless the network has tokens and, if `v4` names a feature, protocol 4.0.0. */
-int wallet_needs(const struct dsdn_state *s, const char *v4, struct dsdn_error *error);
+/* wallet_needs_tokens fails with USAGE unless the network has tokens. */
+int wallet_needs_tokens(const struct dsdn_state *s, struct dsdn_error *error);
 
 /* wallet_intent is the same for two resolved orders exactly when they ask for the same. */
 void wallet_intent(const struct wallet_order *order, uint8_t intent[32]);

@@ -323,7 +323,7 @@ static int plan_bump(struct wallet *w, const char *id, struct wallet_plan *plan,
     int rc = find_entry(w, id, &e, error);
     if (rc) return rc;
     if (!dsdn_gas_charged(state_of(w)))
-        return dsdn_fail(error, DSDN_E_USAGE, "this network has no gas before protocol 3.0.0; to send a transaction again, repeat its command");
+        return dsdn_fail(error, DSDN_E_USAGE, "this network charges no gas; to send a transaction again, repeat its command");
     if (!e) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the wallet of this home and key has not signed transaction %s", id);
     if (is_spent(w, e) || is_expired(w, e)) return dsdn_fail(error, DSDN_E_USAGE, "that transaction is no longer pending; see `dsdn tx %s`", id);
     *terms = (struct terms){outbox_bundle(e).nonce, outbox_bundle(e).valid_until};

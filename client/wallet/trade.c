@@ -61,7 +61,6 @@ static int read_quote(struct planning *p, struct trade *t)
     t->slots = (uint8_t)slots;
     t->hours = r->hours ? (uint16_t)r->hours : OFFER_HOURS;
     t->programs = dsdn_programs_of(r->programs, r->images);
-    if (r->images && !dsdn_state_rule(state_of(p), images_are_workloads)) return REFUSE(p, "--images needs protocol 6.0.0, which this network has not activated");
     if (!order && t->hours != dsdn_book_term(t->hours)) return REFUSE(p, "--hours of an offer is its longest contract: 1, 24, 168 or 720");
     if (wait_ms > longest_ms) return REFUSE(p, "--expires can be at most %llu on this network", (unsigned long long)longest_ms / 1000);
     if (wait_ms && r->node) return REFUSE(p, "an order for one --node cannot wait in the book; leave out --expires");

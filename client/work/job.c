@@ -10,7 +10,6 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/economy/queries.h"
-#include "roles/rules.h"
 #include "roles/wasm/machine.h"
 #include "roles/storage/deposit.h"
 #include "roles/work/queries.h"
@@ -256,7 +255,7 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
     const struct dsdn_state *s = follower_state(&a->follower);
     const struct dsdn_table *table = &s->tables[dsdn_TABLE_worker];
     const uint8_t *seen[3];
-    uint8_t related = dsdn_work_drawn(s, asks) ? DSDN_AFFINE_SAME_OWNER : UINT8_MAX;
+    uint8_t related = asks->replicas > 1 ? DSDN_AFFINE_SAME_OWNER : UINT8_MAX;
     struct takers t = {.operators = 0};
     for (uint32_t row = 0; row < table->row_end && t.operators < asks->replicas; row++) {
         const struct dsdn_row_worker *w = dsdn_worker_at(s, row);
@@ -272,26 +271,12 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
         t.attested = true;
         const struct dsdn_row_node *node = dsdn_node_at(s, dsdn_node_find(s, w->node));
         const uint8_t *who = node->operator;
-        if (dsdn_work_drawn(s, asks) && node->unplaced) continue;
+        if (asks->replicas > 1 && node->unplaced) continue;
         bool counts = !(dsdn_chain_affinity(s, who, a->key.public_key) & related);
         for (uint8_t i = 0; i < t.operators && counts; i++) counts = !(dsdn_chain_affinity(s, who, seen[i]) & related);
         if (counts) seen[t.operators++] = who;
     }
     return t;
-}
-
-int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
-{
-    if (j->asks.kind == DSDN_WORK_WASM && j->asks.memory_mb >= DSDN_WASM_LARGE_MB && !dsdn_state_rule(follower_state(&a->follower), modules_are_large))
-        return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                         "until this network upgrades to protocol 6.0.0, a module is limited to 16 MiB, 4,194,304 instructions and 64 MiB of "
-                         "memory.  Leave out --memory, shrink the module, or use `dsdn run --local`");
-    if (j->asks.kind != DSDN_WORK_WASM || j->workload.module.len <= DSDN_WASM_MODULE_MAX_V2 || dsdn_state_v3(follower_state(&a->follower)))
-        return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                     "the module has %zu bytes, and the limit of this network is %u until it upgrades to protocol 3.0.0.  "
-                     "Strip the module, or use `dsdn run --local`",
-                     j->workload.module.len, DSDN_WASM_MODULE_MAX_V2);
 }
 
 int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error)

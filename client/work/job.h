@@ -125,11 +125,8 @@ int client_run_workload(struct dsdn *client, const struct dsdn_run_options *opti
 int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *options, const struct work_terms *terms, uint8_t workload[32],
                         struct dsdn_error *error);
 
-/* client_job_await_workers is client_job_allowed and client_job_taken, with a short wait for nodes that are starting. */
+/* client_job_await_workers is client_job_taken, with a short wait for nodes that are starting. */
 int client_job_await_workers(const struct job *j, struct dsdn *a, const struct work_terms *terms, struct dsdn_error *error);
-
-/* client_job_allowed: the network's protocol version permits a program of this size.  Otherwise TOO_LARGE. */
-int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error);
 
 /* client_job_taken: enough nodes would take it.  Otherwise INCOMPLETE, with what lacks and what to do. */
 int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error);

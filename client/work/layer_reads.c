@@ -7,7 +7,6 @@
 #include "client/money/fee.h"
 #include "roles/amount.h"
 #include "roles/dsdn.h"
-#include "roles/rules.h"
 #include "roles/storage/queries.h"
 #include "sinks/transfer/credit.h"
 #include "views/tokens.h"
@@ -40,8 +39,7 @@ uint64_t client_layer_reads_price(const struct dsdn *a, const struct layer_reads
     const struct dsdn_state *s = follower_state(&a->follower);
     uint64_t bytes = 0;
     for (uint32_t i = 0; i < reads->layer_cnt; i++) bytes += reads->layers[i].size;
-    /* Holders of an older release would keep the payment and still throttle.  They cannot follow 7.0.0. */
-    if (bytes <= DSDN_PAYMENT_BYTES || !dsdn_state_rule(s, contracts_can_renew) || !may_pay(a)) return 0;
+    if (bytes <= DSDN_PAYMENT_BYTES || !may_pay(a)) return 0;
     return PRICE_FACTOR * dsdn_mul_div_up(dsdn_read_price(s), bytes * reads->readers, GIB);
 }
 

@@ -32,8 +32,8 @@ int client_job_await_workers(const struct job *j, struct dsdn *a, const struct w
 {
     uint64_t begun = clock_ticks(), ms = a->timeout_ms;
     struct dsdn_error lacks = DSDN_ERROR_INIT;
-    int rc = client_job_allowed(j, a, error);
-    if (!rc && terms->contract) return client_terms_check_node(a, terms, &j->asks, error);
+    int rc = DSDN_OK;
+    if (terms->contract) return client_terms_check_node(a, terms, &j->asks, error);
     if (ms > NEWS_MS) ms = NEWS_MS;
     for (bool told = false; !rc && client_job_taken(j, a, &lacks); told = true) {
         if (clock_ticks() - begun >= ms) return client_job_taken(j, a, error);
@@ -129,7 +129,7 @@ static int check_transfer(const struct running *r, const struct dsdn *a, struct 
 /* Before anything is paid: is there a network that computes it? */
 static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
-    int rc = agent_begin(a, AGENT_READS, error);
+    int rc = agent_begin(a, AGENT_PLANS, error);
     if (rc) return rc;
     if (!dsdn_rent_known(follower_state(&a->follower)))
         rc = dsdn_fail(error, DSDN_E_USAGE,
@@ -299,7 +299,7 @@ static int take_terms(struct running *r, struct dsdn *a, struct dsdn_run_options
     if (!t->auction && !t->contract && !t->model) return DSDN_OK;
     if ((t->auction || t->contract) && o->nodes > 1) return dsdn_fail(error, DSDN_E_USAGE, "an auction or a contract has one node; leave out --nodes");
     if (t->auction || t->contract) o->nodes = 1;
-    int rc = agent_begin(a, AGENT_READS, error);
+    int rc = agent_begin(a, AGENT_PLANS, error);
     if (rc) return rc;
     rc = client_terms_resolve(a, t, error);
     if (!rc && t->model) rc = client_terms_load_model(a, t->module, &r->model, o, error);

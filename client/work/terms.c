@@ -7,6 +7,7 @@
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/initialize.h"
 #include "sinks/exec/wasi/link.h"
+#include "roles/protocol.h"
 #include "views/market/market.h"
 #include "views/tokens.h"
 #include "views/operators.h"
@@ -16,9 +17,8 @@ enum { DEADLINE_MS = 3 * 3600000 }; /* room for three tries of the longest workl
 int client_market_needed(const struct dsdn_state *s, struct dsdn_error *error)
 {
     if (market_exists(s)) return DSDN_OK;
-    uint64_t version = dsdn_head(s)->version;
-    return dsdn_fail(error, DSDN_E_USAGE, "the market needs protocol 5.0.0 and feature level 2, but this network runs %u.%u.%u at level %u",
-                     (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff), (unsigned)(version & 0xffff), dsdn_head(s)->feature_level);
+    if (dsdn_head(s)->feature_level >= 2) return dsdn_protocol_require_full(dsdn_head(s)->version, error);
+    return dsdn_fail(error, DSDN_E_USAGE, "this network has no market: its feature level is %u", dsdn_head(s)->feature_level);
 }
 
 int client_market_admitted(const struct dsdn *a, struct dsdn_error *error)

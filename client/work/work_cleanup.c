@@ -10,7 +10,6 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
-#include "roles/rules.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 #include "sinks/files/versions.h"
@@ -114,7 +113,6 @@ static int adopt_layers(struct cleanup *c, struct dsdn_error *error)
     struct dsdn *a = c->client;
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t end = s->tables[dsdn_TABLE_object].row_end;
-    if (!dsdn_state_rule(s, images_are_workloads)) return DSDN_OK;
     uint8_t *uses = calloc((size_t)end + 1, 1);
     if (!uses) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u objects", end);
     int rc = DSDN_OK;
@@ -268,7 +266,7 @@ bool client_work_make_room(struct dsdn *a, uint64_t fee, uint64_t files)
 
 void client_work_settle(struct dsdn *a, uint64_t needed)
 {
-    if (was_used(a)) clean_up((struct cleanup){.client = a, .stay_ms = affordable_stay_ms(a, needed)}, ALWAYS);
+    if (was_used(a) && !agent_is_outdated(a)) clean_up((struct cleanup){.client = a, .stay_ms = affordable_stay_ms(a, needed)}, ALWAYS);
 }
 
 bool client_work_clear(struct dsdn *a)

@@ -55,7 +55,8 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
 {
     const struct sdk_options *o = &call->options;
     *v = (struct visit){.call = call};
-    const struct client_space_options how = {.number = call->sdk->space, .writes = writes, .days = (uint32_t)o->days,
+    const struct client_space_options how = {.number = call->sdk->space, .writes = writes && !o->dry_run, .plans = writes,
+                                             .days = (uint32_t)o->days,
                                              .with_deleted = o->operation == SDK_UNDELETE || o->operation == SDK_RESTORE};
     int rc = client_space_open(client, &how, &v->space, error);
     if (rc) return rc;
@@ -183,7 +184,7 @@ static int sync_up(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_
     int rc = check_source(o->source, true, error);
     if (rc) return rc;
     sdk_stage(call, "uploading", 0, 95);
-    rc = sdk_visit_open(&v, call, client, !o->dry_run, error);
+    rc = sdk_visit_open(&v, call, client, true, error);
     if (!rc) rc = folder_resolve(&v.folders, o->destination, FOLDER_NEW | FOLDER_PREFIX, &v.place, error);
     if (!rc) rc = wanted_bucket(&v, &bucket, error);
     if (!rc) rc = folder_send(&v.folders, &(struct folder_source){o->source, "", -1}, 1, &v.place, &bucket, error);

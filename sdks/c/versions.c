@@ -94,7 +94,7 @@ int sdk_remove_version(struct dsdn_sdk_call *call, struct dsdn *client, struct d
 static int begin_restoration(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *client,
                              const char *path, struct restoration *r, struct dsdn_error *error)
 {
-    int rc = sdk_visit_open(v, call, client, !call->options.dry_run, error);
+    int rc = sdk_visit_open(v, call, client, true, error);
     if (!rc) rc = sdk_visit_resolve(v, path ? path : "", FOLDER_PATH, error);
     *r = (struct restoration){
         .space = v->space, .bucket = v->place.bucket, .path = v->place.key, .variable = getenv};

@@ -83,7 +83,7 @@ static inline int open_home(void **unused)
     struct dsdn_sign_key space;
     (void)unused;
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     chain_set(&chain, "clock_step_ms", NEVER_LATE);
     chain_set(&chain, "liveness_timeout_ms", NEVER_LATE);
     chain_set(&chain, "storage_price", PRICE);

@@ -12,7 +12,7 @@
    --wrap=folder_is_public --wrap=folder_share --wrap=client_quote_placement --wrap=client_space_quote
    --wrap=client_space_wait --wrap=client_space_turn --wrap=client_space_fund
    --wrap=client_space_flush --wrap=client_bucket_rewind --wrap=isatty --wrap=client_rent_loss_pending
-   --wrap=client_rent_outlook --wrap=client_trail_add_subject */
+   --wrap=client_trail_add_subject */
 /* The command line of dsdn: files and folders (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -273,8 +273,7 @@ static void uploads_get_their_options(void **unused)
 {
     static const struct command_line lines[] = {
         {"upload a", 0,
-         "put a name=- type=- public=0 copies=0 days=0 cipher=- code=0+0|1{64} a|paid until 1970-04-04|grace "
-         "period until 1970-04-11"},
+         "put a name=- type=- public=0 copies=0 days=0 cipher=- code=0+0|1{64} a|data is deleted on 1970-04-11"},
         {"upload a --name n --type t --copies 2 --days 9 --cipher aes --reader CAROL --reader DAVE", 0,
          "name=n type=t public=0 copies=2 days=9 cipher=aes|reader CAROL\nreader DAVE"},
         {"upload a --open --reader CAROL --erasure 2+1 --copies 2", 0,
@@ -311,7 +310,7 @@ static void uploads_get_their_options(void **unused)
         {"upload -n a key network genesis.json", 0, "!one by one"},
         {"upload -n a key network genesis.json @BOB", 0, "one by one"},
         {"upload -nq a key network genesis.json @BOB", 0, "!one by one"},
-        {"DAYS_LATER=95 upload a", 0, "!paid until"},
+        {"DAYS_LATER=95 upload a", 0, "!in all, but"},
         {"estimate a --erasure 2+1", 0, "2 pieces, in 1 zone|!copies, in"},
     };
     (void)unused;
@@ -641,13 +640,6 @@ INSTEAD(bool, client_rent_loss_pending, (const struct dsdn *a, const uint8_t own
     return scripted("LOST") || __real_client_rent_loss_pending(a, owner);
 }
 
-INSTEAD(struct dsdn_rent_outlook, client_rent_outlook, (const struct dsdn *a, const uint8_t owner[32]))
-{
-    struct dsdn_rent_outlook outlook = __real_client_rent_outlook(a, owner);
-    if (scripted("NO_GRACE")) outlook.arrears_ms = outlook.deletion_ms;
-    return outlook;
-}
-
 static void results_name_their_file_and_progress(void **unused)
 {
     static const struct command_line lines[] = {
@@ -656,8 +648,7 @@ static void results_name_their_file_and_progress(void **unused)
         {"upload a --public --json", 0,
          "\"action\":\"upload\",\"id\":\"1{64}\",\"name\":\"a\",\"size\":7,\"public\":true|!\"table\":"
          "\"object\""},
-        {"NO_GRACE=1 upload a", 0, "paid until 1970-04-11|!grace"},
-        {"upload a --key @CAROL", 0, "!paid until"},
+        {"upload a --key @CAROL", 0, "!in all, but"},
         {"upload store ./store", 0, "send ./store as ()"},
         {"upload a d/a dsdn://abc", 0, "send d/a as (a)|!localhost"},
         {"get x -o d", 0, "fetched"},

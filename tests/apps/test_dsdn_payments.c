@@ -13,7 +13,7 @@
    --wrap=isatty --wrap=dsdn_save_data
    --wrap=client_product_of --wrap=client_product_reject --wrap=client_rent_is_due
    --wrap=dsdn_get_rent --wrap=client_soft_allow --wrap=client_manifest_declare
-   --wrap=client_job_run --wrap=client_job_try --wrap=client_job_allowed --wrap=client_job_taken
+   --wrap=client_job_run --wrap=client_job_try --wrap=client_job_taken
    --wrap=dsdn_wasi_folder_claim --wrap=client_trail_add_subject */
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
@@ -358,7 +358,6 @@ static void each_node_command_takes_its_own_options(void **unused)
         {"certify verify a", 1, "use `certify NODE`"},
         {"claim 1{64} --author CAROL", 1, "names another key"},
         {"receipt verify", 1, "use `receipt WORKLOAD`"},
-        {"node update --zone retiring", 1, "is reserved"},
         {"certify CAROL", 0, "!operator"},
         {"certify 0{8}", 1, "no node begins with"},
         {"certify NODE x", 1, "use `certify NODE`"},
@@ -521,7 +520,6 @@ static void an_estimate_of_a_program_includes_its_run(void **unused)
          "--steps|!heavy"},
         {"TRY_MS=1001 estimate module", 0, "pass --steps"},
         {"TAKEN=1 estimate module --json", 0, "!cannot_run"},
-        {"TAKEN=1 FORBIDDEN=1 estimate module", 0, "not now {6}forbidden"},
         {"estimate elf --measure", 0, "4 ms, and 5 ms of processor|--seconds 60 --memory 256 --processes 1"},
         {"estimate cut", 4, "!cannot run"},
         {"estimate elf", 0, "on 2 nodes|!measured"},
@@ -724,12 +722,6 @@ INSTEAD(int, client_job_try, (struct job * j, uint64_t steps, uint64_t ms, ERROR
     if (taken) j->asks.steps_max = strtoull(taken, NULL, 10);
     rig.ticks += scripted("TRY_MS");
     return rc;
-}
-
-INSTEAD(int, client_job_allowed, (const struct job *j, const struct dsdn *a, ERROR))
-{
-    return scripted("FORBIDDEN") ? dsdn_fail(why, DSDN_E_USAGE, "forbidden")
-                                 : __real_client_job_allowed(j, a, why);
 }
 
 INSTEAD(int, client_job_taken, (const struct job *j, const struct dsdn *a, ERROR))

@@ -40,7 +40,7 @@ static void durations_have_a_unit(void **unused)
                  {"999999999999999999ms", 999999999999999999}};
     uint64_t ms;
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) assert_false(govern_duration(wrong[i], &ms));
     for (size_t i = 0; i < sizeof right / sizeof *right; i++)
         assert_true(govern_duration(right[i].text, &ms) && ms == right[i].ms);
@@ -108,7 +108,7 @@ static void a_malformed_action_is_explained(void **unused)
         {"text", "needs --title", {0}},
     };
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         options = cases[i].options;
         fails(USAGE, cases[i].reason, preview(cases[i].line));
@@ -122,7 +122,7 @@ static void a_title_has_128_bytes_and_a_description_8192(void **unused)
 {
     static char text[8194];
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     memset(text, 'a', 8193);
     options = (struct govern_options){.title = text + 8193 - 129};
     fails(USAGE, "at most 128 bytes", preview("text"));
@@ -137,7 +137,7 @@ static void a_parameter_is_a_number_a_duration_or_tokens(void **unused)
 {
     struct dsdn_ev_param_changed e;
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     propose_event("parameter jail_ms 12h", dsdn_EVENT_param_changed, &e);
     assert_true(e.old_value == (int64_t)DAY_MS && e.new_value == (int64_t)(12 * HOUR_MS) && !e.effective);
     assert_has(out, "Proposal 1: change jail_ms from 1 d to 12 h");
@@ -157,7 +157,7 @@ static void a_time_becomes_a_height_at_the_average_pace(void **unused)
 {
     struct dsdn_ev_upgrade_scheduled e;
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     options.delay_ms = 1001 * SECOND_MS;
     succeeds(preview("parameter jail_ms 1h"));
     assert_has(told, "height        701,");
@@ -170,8 +170,8 @@ static void a_time_becomes_a_height_at_the_average_pace(void **unused)
 
     options.height = 900000;
     options.migration = hex_of(rig_key(DAVE), 64);
-    propose_event("upgrade 6.1.2", dsdn_EVENT_upgrade_scheduled, &e);
-    assert_true(e.major == 6 && e.minor == 1 && e.patch == 2 && e.height == 900000);
+    propose_event("upgrade 99.1.2", dsdn_EVENT_upgrade_scheduled, &e);
+    assert_true(e.major == 99 && e.minor == 1 && e.patch == 2 && e.height == 900000);
     assert_memory_equal(e.migration, rig_key(DAVE), 32);
     assert_has(told, "this program does not know that version");
     assert_has(told, "validators do not report");
@@ -183,7 +183,7 @@ static void each_kind_becomes_its_event(void **unused)
     struct dsdn_ev_emergency_action_taken pause;
     char line[400], address[ADDRESS_TEXT_LEN];
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     (void)snprintf(line, sizeof line, "treasury %s 1.5", address_text(rig_key(DAVE), address));
     options = (struct govern_options){.yes = true, .title = "docs", .vest_ms = 9000, .cliff_ms = 4000};
     propose_event(line, dsdn_EVENT_treasury_spent, &grant);
@@ -221,7 +221,7 @@ static void lists_have_their_entries_sorted_and_only_once(void **unused)
     struct client_target target;
     char line[400];
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     const char *low = hex_of((const uint8_t[32]){1}, 64), *high = hex_of((const uint8_t[32]){2}, 64);
     (void)snprintf(line, sizeof line, "list-gpu %s 10DE:2204=3s %s 1002:73bf %s", high, low, high);
     propose_event(line, dsdn_EVENT_whitelist_updated, &gpus);

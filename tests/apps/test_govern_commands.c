@@ -20,7 +20,7 @@
 static void nothing_is_signed_without_consent(void **unused)
 {
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     assert_non_null(freopen("/dev/null", "r", stdin));
     options.yes = false;
     fails(USAGE, "no terminal", propose("parameter jail_ms 1h"));
@@ -46,7 +46,7 @@ static void the_validator_takes_every_nonce(void)
 static void a_command_tries_again_if_its_running_validator_took_the_nonce(void **unused)
 {
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     rig.meanwhile = the_validator_takes_the_nonce;
     succeeds(propose("parameter jail_ms 1h"));
     assert_true(rig.submitted_cnt == 2 && nonce_of(ALICE) == 10);
@@ -134,7 +134,7 @@ static uint8_t receipt_state(uint8_t number)
 static void a_vote_settles_an_undecided_dispute(void **unused)
 {
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     assert_status("", "There are no proposals.");
     assert_lacks(out, "dispute");
     add_dispute(1, 2 * DAY_MS + 3600000);
@@ -173,7 +173,7 @@ static void a_vote_settles_an_undecided_dispute(void **unused)
 static void the_founders_settle_a_dispute_without_waiting(void **unused)
 {
     (void)unused;
-    open_network(5, 1, DSDN_MODE_BOOTSTRAP);
+    open_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     add_dispute(1, 3600000);
     add_dispute(2, 3600000);
     assert_status("", "`decide dispute KEY");
@@ -207,7 +207,7 @@ static void each_proposal_has_its_own_description_and_only_a_text_is_listed_by_t
 static void a_delegator_gives_advice(void **unused)
 {
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     chain_set(&chain, "power_max_bps", 10000);
     rig_event(DAVE, dsdn_EVENT_delegated, &(struct dsdn_ev_delegated){.validator = rig_key(BOB), .amount = {0, 400 * TOKEN}});
     pass_blocks(2 * HOUR_MS / BLOCK_MS);
@@ -234,7 +234,7 @@ static void a_delegator_gives_advice(void **unused)
 static void enough_different_founders_must_agree(void **unused)
 {
     (void)unused;
-    open_network(5, 2, DSDN_MODE_BOOTSTRAP);
+    open_network(NEWEST_MAJOR, 2, DSDN_MODE_BOOTSTRAP);
     fails(USAGE, "2 founders must agree", decide(CAROL, "parameter row_fee 7"));
     with(DAVE);
     fails(AUTHORITY, hex_of(rig_key(ALICE), 64), decide(ALICE, "parameter row_fee 7"));
@@ -296,7 +296,7 @@ static void a_draft_is_written_and_not_submitted(void **unused)
 {
     size_t len;
     (void)unused;
-    open_network(5, 3, DSDN_MODE_BOOTSTRAP);
+    open_network(NEWEST_MAJOR, 3, DSDN_MODE_BOOTSTRAP);
     const struct path draft = sub(&rig.home, "draft.json");
     options.output = draft.text;
     fails(USAGE, "a draft needs --height", decide(CAROL, "parameter row_fee 7"));
@@ -312,7 +312,7 @@ static void a_draft_is_written_and_not_submitted(void **unused)
 static void in_bootstrap_mode_a_validator_simulates_a_block(void **unused)
 {
     (void)unused;
-    open_network(5, 2, DSDN_MODE_BOOTSTRAP);
+    open_network(NEWEST_MAJOR, 2, DSDN_MODE_BOOTSTRAP);
     succeeds(decide(ALICE, "block example.org"));
     assert_has(told, "blocks are simulated");
     fails(USAGE, "2 founders must agree", decide(CAROL, "block example.net"));
@@ -336,7 +336,7 @@ static void carry(const char *line, const char *vote)
 static void in_transition_the_founders_execute_or_veto(void **unused)
 {
     (void)unused;
-    open_network(5, 1, DSDN_MODE_BOOTSTRAP);
+    open_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     carry("parameter row_fee 6", "1 yes");
     succeeds(decide(CAROL, "mode transition"));
     assert_has(told, "can never move back");
@@ -368,7 +368,7 @@ static void in_transition_the_founders_execute_or_veto(void **unused)
 static void in_full_mode_the_founders_decide_nothing(void **unused)
 {
     (void)unused;
-    open_network(5, 1, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 1, DSDN_MODE_FULL);
     fails(AUTHORITY, "in full mode the founders cannot", decide(CAROL, "pause tariff 1h"));
 }
 
@@ -387,7 +387,7 @@ static void limits_are_inclusive(void **unused)
         "parameter slash_first_bps 10000", "parameter slash_first_bps 0",
         "list-gpu 0001:0001=4294967295ms 0001:0002 0001:0003 0001:0004 0001:0005 0001:0006 0001:0007"};
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) succeeds(preview(lines[i]));
 }
 
@@ -425,7 +425,7 @@ static void a_grant_above_the_treasurys_limit_is_pointed_out(void **unused)
 {
     char line[100];
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     (void)snprintf(line, sizeof line, "treasury %s 1", hex_of(rig_key(DAVE), 64));
     grant_limit = TOKEN;
     options.title = "docs";
@@ -450,7 +450,7 @@ static void a_description_is_that_of_the_same_title_and_action(void **unused)
         {.title = {(const uint8_t *)"a", 1}, .action = {(const uint8_t *)"x", 1}},
         {.action_type = 0xffff, .title = {(const uint8_t *)"a", 1}}};
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     const struct path file = sub(&rig.home, "description");
     spew_private(file.text, "one\n\ntwo");
     gives(OK, chain_transfer(&chain, ALICE, rig_key(BOB), 1));
@@ -486,7 +486,7 @@ static void a_terminal_is_asked_for_consent(void **unused)
                  {5, "", DSDN_E_INTERRUPTED},  {5, "n\n", DSDN_E_INTERRUPTED},
                  {5, "y\n", DSDN_E_AUTHORITY}, {5, "Yes\n", DSDN_E_AUTHORITY}};
     (void)unused;
-    open_network(2, 1, DSDN_MODE_BOOTSTRAP);
+    open_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     const struct path file = sub(&rig.home, "answer");
     rig.response = SUBMISSION_REFUSED;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -504,7 +504,7 @@ static void a_validators_options_name_the_network_and_the_home(void **unused)
 {
     struct govern g;
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     const struct path data = sub(&rig.home, "data"), genesis = sub(&rig.home, "genesis.json");
     struct host_options n = {.data = data.text,
                              .genesis = genesis.text,
@@ -576,7 +576,7 @@ static void a_preview_follows_the_state(void **unused)
 static void output_that_cannot_be_written_is_a_failure(void **unused)
 {
     (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
+    open_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     for (int buffered = 0; buffered < 2; buffered++) {
         FILE *real = stdout;
         struct dsdn_text t;

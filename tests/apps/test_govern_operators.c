@@ -22,7 +22,7 @@ static char line[1024];
 
 static void open_pilot(uint8_t founders_needed, enum dsdn_governance_mode mode)
 {
-    open_network(5, founders_needed, mode);
+    open_network(NEWEST_MAJOR, founders_needed, mode);
     chain_set(&chain, "gate_pilot", 1);
     chain_set(&chain, "market_listed", 1);
     file = sub(&rig.home, "request.json");

@@ -7,9 +7,9 @@
 /* The unsafe values that governance commands refuse on a public network (docs/reference/safe-values.md). */
 #include "tests/apps/govern_rig.h"
 
-static void open_public_network(uint8_t founders_needed, enum dsdn_governance_mode mode)
+static void open_public_network(uint8_t version, uint8_t founders_needed, enum dsdn_governance_mode mode)
 {
-    open_network(5, founders_needed, mode);
+    open_network(version, founders_needed, mode);
     chain.log.genesis.event.chain_profile = DSDN_PROFILE_MAINNET;
     chain_set(&chain, "clock_step_ms", 600000);
     chain_set(&chain, "turn_ms", 10800000);
@@ -44,7 +44,7 @@ static void a_refusal_names_the_nearest_safe_value(void **unused)
                  {"jail_ms", 4001, 8002}};
     char advice[64];
     (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
+    open_public_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         bool rises = cases[i].safe > cases[i].from;
         (void)snprintf(advice, sizeof advice, "at %s %" PRId64 ". --unsafe", rises ? "most" : "least",
@@ -64,7 +64,7 @@ static void a_refusal_names_the_nearest_safe_value(void **unused)
 static void an_upgrade_needs_a_known_version_and_a_day(void **unused)
 {
     (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
+    open_public_network(5, 1, DSDN_MODE_BOOTSTRAP);
     options.delay_ms = 2 * DAY_MS;
     fails(USAGE, "version 6.1.0 is unsafe", decide(CAROL, "upgrade 6.1.0"));
     options.delay_ms = 2 * DAY_MS;
@@ -84,7 +84,7 @@ static void an_upgrade_needs_a_known_version_and_a_day(void **unused)
 static void scheduled_changes_count_at_their_heights(void **unused)
 {
     (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
+    open_public_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     succeeds(set_at(900, "fork_window", 1200));
     fails(USAGE, "height 900, origin_lag_max 1300 is unsafe with fork_window 1200",
           set_at(500, "origin_lag_max", 1300));
@@ -98,7 +98,7 @@ static void scheduled_changes_count_at_their_heights(void **unused)
 static void an_unsafe_network_may_become_safer(void **unused)
 {
     (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
+    open_public_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     chain_set(&chain, "abandon_ms", 5000);
     fails(USAGE, "abandon_ms 4999 is unsafe", set_at(900, "abandon_ms", 4999));
     succeeds(set_at(900, "committee_seats", 5));
@@ -110,7 +110,7 @@ static void a_higher_stake_needs_notice_and_the_tariff_a_near_target(void **unus
 {
     const uint64_t in_three_weeks = 200 + 21 * (DAY_MS / BLOCK_MS);
     (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
+    open_public_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     fails(USAGE, "--delay 22d", set_at(in_three_weeks - 1, "stake_min_reguler", 600 * TOKEN));
     succeeds(set_at(in_three_weeks, "stake_min_reguler", 600 * TOKEN));
     succeeds(set_at(900, "stake_min_datacenter", 600 * TOKEN));
@@ -132,7 +132,7 @@ static void a_higher_stake_needs_notice_and_the_tariff_a_near_target(void **unus
 static void proposals_and_votes_for_them_are_checked(void **unused)
 {
     (void)unused;
-    open_public_network(0, DSDN_MODE_FULL);
+    open_public_network(NEWEST_MAJOR, 0, DSDN_MODE_FULL);
     fails(USAGE, "the log stops", propose("parameter origin_lag_max 1"));
     succeeds(propose("parameter fork_window 1200"));
     fails(USAGE, "together with proposal 1", run(govern_propose, BOB, "parameter origin_lag_max 1300"));
@@ -152,7 +152,7 @@ static void the_library_checks_events_and_signed_transactions(void **unused)
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_view bundle;
     (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
+    open_public_network(NEWEST_MAJOR, 1, DSDN_MODE_BOOTSTRAP);
     rig_become(CAROL);
     memcpy(draft.genesis, chain.log.genesis.hash, 32);
     memcpy(draft.author, rig_key(CAROL), 32);

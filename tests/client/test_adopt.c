@@ -3,9 +3,10 @@
 
 #include "client/operator/operator.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 
 #define NOW_MS   UINT64_C(1798761600000)
-#define PROTOCOL DSDN_PROTOCOL(3, 0, 0)
+#define PROTOCOL DSDN_PROTOCOL_NEWEST
 
 static const uint8_t ours[32] = {1}, theirs[32] = {2};
 static struct dsdn_sign_key key, other_key;

@@ -8,6 +8,7 @@
 #include "roles/work/queries.h"
 #include "sinks/transfer/pin.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 
 enum { CHALLENGES = 16, FILES = 40 };
 
@@ -78,7 +79,7 @@ INSTEAD(int, agent_turn, (struct dsdn * a, uint32_t wait_ms, ERROR))
 static int begin(void **state)
 {
     (void)state;
-    rent_open(&chain, (struct chain_options){.parameters = {{"storage_price", 0}}});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR, .parameters = {{"storage_price", 0}}});
     chain.unchecked = true;
     memset(&node, 0, sizeof node);
     node.probe = PROBE_REACHABLE;

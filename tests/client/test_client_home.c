@@ -19,7 +19,7 @@ static int set_up(void **unused)
 {
     (void)unused;
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     rig_become(BOB);
     return 0;
 }
@@ -242,8 +242,6 @@ static void a_manifest_that_was_blocked_is_no_repeat(void **unused)
         assert_int_equal(rig.submitted_cnt, 1 + in_force);
     }
     printed_free(&p);
-    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(4, 0, 0);
-    fails(USAGE, "has no manifests", client_manifest_declare(rig.client, &m, &row, no_error()));
 }
 
 static void a_manifest_and_its_report_keep_the_target(void **unused)

@@ -9,6 +9,7 @@
 
 #include "client/agent.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 #include "tests/support/scratch.h"
 
 #include <fcntl.h>
@@ -379,7 +380,7 @@ static int start(void **unused)
     ticks = TICKS;
     advances_until = 0;
     memset(tops, 0, sizeof tops);
-    chain_open(&chain, NULL);
+    chain_open(&chain, &(struct chain_options){.version = NEWEST_MAJOR});
     home = scratch_make();
     for (size_t i = 0; i < COUNT(dirs); i++) assert_int_equal(mkdir(sub(&home, dirs[i]).text, 0700), 0);
     write_source("a", (struct timespec){.tv_sec = 1});

@@ -62,7 +62,7 @@ static void open_with(const char *versions)
     memset(&t, 0, sizeof t);
     t.versions = versions;
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     chain.unchecked = true;
     gives(OK, rent_pay(&chain, ALICE, BOB, TOKEN));
     for (size_t i = 0; versions[2 * i]; i++) {
@@ -257,6 +257,7 @@ static void a_private_file_is_stored_again_if_anything_differs(void **unused)
     };
     (void)unused;
     open_with("a.b.bu");
+    rig_turn_renewal_off();
     rig.declines = true;
     for (size_t i = 0; i < COUNT(cases); i++) {
         const struct path path = sub(&rig.home, (char[]){(char)('A' + i), 0});

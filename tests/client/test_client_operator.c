@@ -122,7 +122,7 @@ static int start(void **unused)
     (void)unused;
     memset(&t, 0, sizeof t);
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     chain_set(&chain, "stake_min_reguler", STAKE);
     rig_become(BOB);
     for (int i = 0; i < 2; i++) set_code(i, FIRST + i, "down:1", PUBLIC);
@@ -325,8 +325,7 @@ static void a_node_that_has_left_may_still_be_needed(void **unused)
     succeeds(retire(false, false));
     assert_has(rig.notices, "move them before you delete its key");
 
-    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(2, 0, 0);
-    fails(INCOMPLETE, "(0 in the network)", retire(false, false));
+    n->unplaced = 1; /* it has left without its rows, before protocol 3.0.0 */
     n->replica_cnt = 0;
     dsdn_chunk_edit(rig_state(), f.row)->live_cnt = 1;
     succeeds(retire(false, false));
@@ -334,9 +333,7 @@ static void a_node_that_has_left_may_still_be_needed(void **unused)
     fails(INCOMPLETE, "(1 in the network)", retire(false, false));
     dsdn_sys_head_edit(rig_state(), 0)->time_ms += DSDN_DEPARTED_MS;
     succeeds(retire(false, false));
-    n->status = DSDN_NODE_BANNED;
-    succeeds(retire(false, true));
-    assert_true(!retired.left && !rig.submitted_cnt);
+    assert_int_equal(rig.submitted_cnt, 0);
 }
 
 /* ---- classes and names ---- */

@@ -56,7 +56,7 @@ static void leave_for_rent(uint64_t units)
 static void a_write_sets_every_payer_once(void **unused)
 {
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     assert_false(funds().renews);
     succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
     assert_int_equal(rig.submitted_cnt, 1);
@@ -78,7 +78,7 @@ static void a_write_sets_every_payer_once(void **unused)
 static void renewal_stays_off_until_it_is_turned_on(void **unused)
 {
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     for (int i = 0; i < 2; i++) succeeds(dsdn_set_renewal(rig.client, false, no_error()));
     assert_has(rig.notices, "[warning] warning: your data is now deleted earlier");
@@ -98,14 +98,14 @@ static void an_older_network_has_no_renewal(void **unused)
     open_with_files(5);
     succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
     assert_string_equal(rig.notices, "");
-    fails(USAGE, "from a timer", dsdn_set_renewal(rig.client, true, no_error()));
+    fails(USAGE, "must upgrade", dsdn_set_renewal(rig.client, true, no_error()));
 }
 
 static void the_first_lease_ends_on_the_date(void **unused)
 {
     for (uint64_t days = 0; days < 330; days += 47) {
         if (days) rig_end(unused);
-        open_with_files(6);
+        open_with_files(NEWEST_MAJOR);
         succeeds(dsdn_set_renewal(rig.client, true, no_error()));
         leave_for_rent(days * DAILY_RENT);
         uint64_t date_ms = funds().deletion_ms;
@@ -119,7 +119,7 @@ static void the_date_allows_for_recurring_charges(void **unused)
 {
     for (uint64_t days = 40; days < 500; days += 110) {
         if (days > 40) rig_end(unused);
-        open_with_files(6);
+        open_with_files(NEWEST_MAJOR);
         succeeds(dsdn_set_renewal(rig.client, true, no_error()));
         gives(OK, rent_pay(&chain, ALICE, SPACE, 3000 * DAILY_RENT));
         leave_for_rent(days * DAILY_RENT);
@@ -155,7 +155,7 @@ static void the_date_allows_for_the_ends_of_locks(void **unused)
                  {60, {90, 90, 90}, 0, true},  {3000, {10, 10, 45}, 0, false}, {25, {3000, 3000, 3000}, 0, false}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         if (i) rig_end(unused);
-        open_with_files(6);
+        open_with_files(NEWEST_MAJOR);
         rig_transfer(ALICE, rig_key(SPACE), 30 * TOKEN);
         if (cases[i].own_days) lock_file(BOB, 1, cases[i].own_days);
         for (uint32_t k = 0; k < 3; k++)
@@ -177,7 +177,7 @@ static void a_space_lasts_on_its_own_tokens_after_the_account(void **unused)
 {
     for (uint64_t days = 0; days < 200; days += 90) {
         if (days) rig_end(unused);
-        open_with_files(6);
+        open_with_files(NEWEST_MAJOR);
         succeeds(dsdn_set_renewal(rig.client, true, no_error()));
         gives(OK, rent_pay(&chain, ALICE, BOB, 1000 * DAILY_RENT));
         rig_transfer(ALICE, rig_key(SPACE), 3 * 100 * DAILY_RENT);
@@ -193,7 +193,7 @@ static void a_space_lasts_on_its_own_tokens_after_the_account(void **unused)
 static void a_loss_is_reported_without_the_rows_of_its_files(void **unused)
 {
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     while (!lease_of(BOB)->over) rig_pass(DAY_MS);
     dsdn_object_edit(rig_state(), 0)->deleted = 1; /* as good as erased */
     succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
@@ -206,7 +206,7 @@ static void a_loss_is_reported_without_the_rows_of_its_files(void **unused)
 static void a_warning_of_deletion_exempts_locked_files(void **unused)
 {
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     rig_pass(15 * DAY_MS);
     succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
     client_rent_warn(rig.client);
@@ -220,7 +220,7 @@ static void a_warning_of_deletion_exempts_locked_files(void **unused)
 static void tokens_that_lie_in_a_space_are_pointed_out(void **unused)
 {
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     rig_transfer(BOB, rig_key(SPACE), 10 * TOKEN);
     succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
@@ -234,7 +234,7 @@ static void tokens_that_lie_in_a_space_are_pointed_out(void **unused)
 static void a_transfer_that_brings_the_date_closer_says_so(void **unused)
 {
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     leave_for_rent(10 * TOKEN);
     succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), 4 * TOKEN, NULL, no_error()));
@@ -255,7 +255,7 @@ static void a_transfer_that_brings_the_date_closer_says_so(void **unused)
 static void downloads_count_once_they_recur(void **unused)
 {
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     leave_for_rent(100 * TOKEN);
     read_days_add(rig.home.text, rig_key(BOB), chain.time_ms, 50 * TOKEN);
@@ -284,7 +284,7 @@ static void uploads_count_while_they_recur(void **unused)
 {
     for (uint64_t pause_ms = DAY_MS; pause_ms < 30 * DAY_MS; pause_ms *= 5) {
         if (pause_ms > DAY_MS) rig_end(unused);
-        open_with_files(6);
+        open_with_files(NEWEST_MAJOR);
         chain_set(&chain, "row_fee", TOKEN / 100);
         gives(OK, rent_pay(&chain, ALICE, BOB, 100 * TOKEN));
         uint64_t per_day = upload_files(1) * DAY_MS / pause_ms;
@@ -306,7 +306,7 @@ static void a_nightly_backup_counts_from_the_first_day_until_it_is_stopped(void 
     struct bucket_id id;
     uint8_t container[32];
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     chain_set(&chain, "row_fee", TOKEN / 100);
     bucket_id_of(&chain.keys[SPACE], "web", &id);
     bucket_container_name(&id, 0, container);
@@ -325,7 +325,7 @@ static void a_limit_is_warned_of_and_raised_for_own_data(void **unused)
 {
     enum { MONTHLY_RENT = 3 * 30 * DAILY_RENT };
     (void)unused;
-    open_with_files(6);
+    open_with_files(NEWEST_MAJOR);
     succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
     succeeds(client_renewal_set_limit(rig.client, 0, MONTHLY_RENT / 79 * 100, no_error()));
     client_rent_warn(rig.client);

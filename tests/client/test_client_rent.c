@@ -25,10 +25,10 @@ enum { DAY_S = 86400, GRACE_S = 7 * DAY_S, ROW_FEE = 10000, GAS_PRICE = 3, COPIE
 
 static struct file file;
 
-static void open_network(uint8_t version)
+static void open_network(void)
 {
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = version});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     chain_set(&chain, "clock_step_ms", NEVER_LATE);
     chain_set(&chain, "liveness_timeout_ms", NEVER_LATE);
     chain_set(&chain, "storage_price", PRICE);
@@ -36,11 +36,13 @@ static void open_network(uint8_t version)
 }
 
 /* BOB stores one file, and has paid for so many days, including any deposit. */
-static void open_with_file(uint8_t version, uint64_t days)
+static void open_with_file(uint64_t days)
 {
-    open_network(version);
+    open_network();
     gives(OK, rent_pay(&chain, ALICE, BOB, days * DAY_S * COPIES));
     file_store(&chain, &file, BOB, 1, COPIES);
+    rig_turn_renewal_off();
+    chain.nonces[BOB] = nonce_of(BOB);
 }
 
 static struct dsdn_rent_info rent_info(void)
@@ -77,7 +79,7 @@ static int prepare(struct dsdn_put_options options)
 static void the_options_of_an_upload_are_checked(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network();
     const struct path path = sub(&rig.home, "notes.txt");
     spew_private(path.text, "seven b");
     succeeds(PREPARE(.path = path.text));
@@ -107,7 +109,7 @@ static void codes_and_ciphers_are_read_strictly(void **unused)
 {
     static const char *const wrong[] = {"", "8", "8+", "+4", "8+4x", "8-4", " 8+4", "0+4", "8+0", "9+8"};
     (void)unused;
-    open_network(3);
+    open_network();
     put.copies = 3;
     succeeds(client_erasure_parse("12+4", &put, no_error()));
     assert_true(put.erasure_data == 12 && put.erasure_parity == 4 && !put.copies);
@@ -123,7 +125,7 @@ static void a_quote_counts_the_nodes_that_take_chunks(void **unused)
 {
     struct quote_placement p;
     (void)unused;
-    open_with_file(3, 30);
+    open_with_file(30);
     succeeds(PREPARE(NAMED, .copies = 4));
     succeeds(client_quote_placement(rig.client, &put, &p, no_error()));
     assert_true(p.nodes == 3 && p.copies == 3 && p.zones == 1 && p.operators == 1);
@@ -149,7 +151,7 @@ static void each_chunk_pays_for_at_least_256_kib(void **unused)
 {
     struct quote small, large, shared;
     (void)unused;
-    open_network(3);
+    open_network();
     succeeds(PREPARE(NAMED, .size = 10, .is_public = true));
     succeeds(client_quote_cut(rig.client, &put, &small, no_error()));
     assert_int_equal(small.paid, small.chunks * (256 << 10));
@@ -166,7 +168,7 @@ static void each_chunk_pays_for_at_least_256_kib(void **unused)
 static void a_quote_is_what_the_upload_takes(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network();
     const struct quote q = quote_of(0, NULL);
     assert_true(q.rented && q.days == 30 && q.spendable == 1000 * TOKEN);
     assert_int_equal(q.cost, 30 * DAY_S * COPIES);
@@ -181,18 +183,6 @@ static void a_quote_is_what_the_upload_takes(void **unused)
     assert_int_equal(quote_of(1, NULL).days, 1);
     gives(OK, file_delete(&chain, &file));
     assert_int_equal(quote_of(90, file.id).pay, quote_of(90, NULL).pay);
-}
-
-static void without_deposits_an_upload_pays_beyond_the_grace_period(void **unused)
-{
-    (void)unused;
-    open_with_file(2, 30);
-    assert_int_equal(quote_of(7, NULL).days, 8);
-    assert_int_equal(quote_of(9, NULL).days, 9);
-    assert_int_equal(quote_of(29, file.id).pay, 0);
-    assert_int_not_equal(quote_of(29, NULL).pay, 0);
-    succeeds(PREPARE(NAMED, .erasure_data = 2, .erasure_parity = 1));
-    fails(USAGE, "needs protocol 3.0.0", client_quote_check_erasure(rig.client, &put, no_error()));
     chain_set(&chain, "storage_price", 0);
     assert_false(quote_of(30, NULL).rented);
 }
@@ -200,7 +190,7 @@ static void without_deposits_an_upload_pays_beyond_the_grace_period(void **unuse
 static void a_quote_has_gas_for_each_transaction(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network();
     const uint64_t rows = quote_of(30, NULL).fee;
     chain_set(&chain, "gas_price_min", GAS_PRICE);
     const struct quote q = quote_of(30, NULL);
@@ -217,7 +207,7 @@ static void a_resumed_upload_is_quoted_only_the_chunks_that_are_not_declared(voi
 {
     struct quote two = {.paid = 2 * DSDN_RENT_LEAST, .chunks = 2};
     (void)unused;
-    open_with_file(3, 300);
+    open_with_file(300);
     chain_set(&chain, "gas_price_min", GAS_PRICE);
     assert_int_equal(quote_of(30, file.id).fee, 0);
     client_quote_money(rig.client, &put, file.id, &two);
@@ -260,7 +250,7 @@ static int upload(const char *source, const char *content)
 static void a_resumed_upload_asks_again_only_if_the_file_has_changed(void **unused)
 {
     (void)unused;
-    open_network(5);
+    open_network();
     fails(INCOMPLETE, "again to resume", upload("a", "one"));
     rig.declines = true;
     fails(INCOMPLETE, "again to resume", upload("a", "one"));
@@ -270,7 +260,7 @@ static void a_resumed_upload_asks_again_only_if_the_file_has_changed(void **unus
 static void an_unfinished_public_file_is_not_paid_again_from_another_path(void **unused)
 {
     (void)unused;
-    open_network(5);
+    open_network();
     fails(INCOMPLETE, "again to resume", upload("a", "one"));
     const uint64_t before = chain_balance(&chain, BOB);
     fails(INCOMPLETE, "again to resume", upload("b", "one"));
@@ -283,7 +273,7 @@ static void an_unfinished_public_file_is_not_paid_again_from_another_path(void *
 static void without_a_token_price_a_declared_upload_goes_on(void **unused)
 {
     (void)unused;
-    open_network(5);
+    open_network();
     fails(INCOMPLETE, "again to resume", upload("a", "one"));
     chain_set(&chain, "tariff_mode", 2);
     fails(INCOMPLETE, "again to resume", upload("a", "one"));
@@ -293,7 +283,7 @@ static void without_a_token_price_a_declared_upload_goes_on(void **unused)
 static void without_a_token_price_an_older_version_is_not_deleted(void **unused)
 {
     (void)unused;
-    open_network(5);
+    open_network();
     fails(INCOMPLETE, "again to resume", upload("a", "one"));
     rig_pass(SECOND_MS);
     fails(INCOMPLETE, "again to resume", upload("b", "two"));
@@ -327,7 +317,7 @@ static void a_run_is_billed_for_more_days_of_files_that_are_stored(void **unused
     uint8_t fingerprinted[] = {[64] = true, COPIES, 'p'}; /* hash, owner, public, copies, name */
     struct job_bill plain, longer;
     (void)unused;
-    open_with_file(2, 10);
+    open_with_file(7 + 10);
     job.options.days = 9;
     dsdn_sha256("code", 4, fingerprinted);
     memcpy(fingerprinted + 32, rig_key(BOB), 32);
@@ -366,7 +356,7 @@ static void a_run_is_not_billed_again_for_an_unfinished_upload(void **unused)
     struct job job = {.parts[JOB_PROGRAM] = {.bytes = {(const uint8_t *)"code", 4}, .name = "p"},
                       .asks = {.kind = DSDN_WORK_WASM, .replicas = 1}};
     (void)unused;
-    open_network(5);
+    open_network();
     job.options.days = 30;
     uint64_t bill = bill_of(&job);
     assert_int_equal(begin_upload(&job, JOB_PROGRAM) + ROW_FEE, bill);
@@ -387,7 +377,7 @@ static void an_upload_pays_only_what_was_confirmed(void **unused)
 {
     struct quote q = {.rented = true, .days = 5, .cost = TOKEN, .pay = 2 * TOKEN, .fee = TOKEN, .spendable = 3 * TOKEN - 1};
     (void)unused;
-    open_network(3);
+    open_network();
     fails(INCOMPLETE, "3.00000000 tokens are needed for 5 days, and the balance is 2.99999999: 0.00000001 are missing", pay_ahead(q, true));
     q.spendable++;
     rig.declines = true;
@@ -417,7 +407,7 @@ static const struct job two_files = {.parts = {[JOB_PROGRAM] = {.bytes = {(const
 static void a_declaration_does_not_wait_for_its_payment(void **unused)
 {
     (void)unused;
-    open_network(5);
+    open_network();
     rig.stalled = true;
     put = client_job_upload_options(&two_files, JOB_PROGRAM);
     dsdn_set_timeout(rig.client, 5);
@@ -429,7 +419,7 @@ static void a_declaration_does_not_wait_for_its_payment(void **unused)
 static void an_upload_fails_if_its_payment_is_lost(void **unused)
 {
     (void)unused;
-    open_network(5);
+    open_network();
     put = client_job_upload_options(&two_files, JOB_PROGRAM);
     rig.meanwhile = bob_does_something_else;
     fails(INCOMPLETE, "used nonce", dsdn_put_file(rig.client, &put, NULL, no_error()));
@@ -443,7 +433,7 @@ static void the_files_of_a_run_are_declared_together(void **unused)
     const struct work_funding funding = {.rent = 10 * TOKEN, .tokens = TOKEN};
     struct work_visit visit;
     (void)unused;
-    open_network(5);
+    open_network();
     dsdn_set_timeout(rig.client, 5);
     succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
     succeeds(client_work_fund(rig.client, &funding, no_error()));
@@ -481,7 +471,7 @@ static void a_write_keeps_a_date_that_anybody_has_paid_for(void **unused)
 {
     struct file more[2];
     (void)unused;
-    open_with_file(3, 7 + 200);
+    open_with_file(7 + 200);
     write_file(&more[0], 2, 0);
     assert_int_equal(paid_days(), 200);
     assert_has(rig.notices, "still last until");
@@ -494,7 +484,8 @@ static void rotating_backups_do_not_inflate_the_lease(void **unused)
 {
     struct file backups[6];
     (void)unused;
-    open_network(3);
+    open_network();
+    rig_turn_renewal_off();
     write_file(&backups[0], 1, 90);
     for (uint32_t i = 1; i < 6; i++) {
         write_file(&backups[i], i + 1, 0);
@@ -515,7 +506,7 @@ static void a_date_that_costs_a_fortune_is_given_up_with_a_warning(void **unused
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct quote q = {.paid = cases[i].chunks * DSDN_RENT_LEAST, .chunks = 1};
         if (i) rig_end(unused);
-        open_with_file(3, 7 + cases[i].days);
+        open_with_file(7 + cases[i].days);
         report_date(NULL, rent_info().deletion_ms, date);
         date[strlen("2000-01-01")] = 0;
         succeeds(PREPARE(NAMED));
@@ -538,7 +529,7 @@ static int keep_alive(uint32_t days)
 static void a_write_without_changes_renews_or_fails_near_the_end(void **unused)
 {
     (void)unused;
-    open_with_file(3, 7 + 23);
+    open_with_file(7 + 23);
     succeeds(keep_alive(0));
     assert_int_equal(rig.submitted_cnt, 0);
     rig_pass(DAY_MS);
@@ -569,7 +560,7 @@ static void pass_tariff_day(uint64_t token_price)
 static void the_date_foresees_what_the_live_tariff_charges(void **unused)
 {
     (void)unused;
-    open_with_file(5, 7 + 365);
+    open_with_file(7 + 365);
     chain.unchecked = true;
     chain_set(&chain, "tariff_mode", DSDN_TARIFF_LIVE);
     for (uint32_t table = 0; table < 2; table++)
@@ -591,7 +582,7 @@ static void the_date_foresees_what_the_live_tariff_charges(void **unused)
 static void the_rent_is_described_until_the_files_are_deleted(void **unused)
 {
     (void)unused;
-    open_with_file(3, 37);
+    open_with_file(37);
     struct dsdn_rent_info info = rent_info();
     assert_true(info.price == (uint64_t)PRICE && info.paid == 37 * DAY_S * COPIES && info.unused == info.paid);
     assert_int_equal(info.bytes, COPIES * DSDN_RENT_LEAST);
@@ -630,7 +621,7 @@ static void a_payment_leaves_enough_for_its_fee(void **unused)
 {
     struct dsdn_rent_info carol = {.struct_size = sizeof carol};
     (void)unused;
-    open_network(3);
+    open_network();
     leave_bob(TOKEN);
     chain_set(&chain, "gas_price_min", GAS_PRICE);
     const uint64_t most = TOKEN - client_fee_of(rig.client, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){rig_key(CAROL), {0, 1}});
@@ -645,7 +636,7 @@ static void a_payment_leaves_enough_for_its_fee(void **unused)
 static void the_first_payment_leaves_enough_for_the_lease(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network();
     leave_bob(TOKEN);
     chain_set(&chain, "row_fee", ROW_FEE);
     fails(INCOMPLETE, "after the fee; nothing was paid", dsdn_pay_rent(rig.client, NULL, TOKEN - ROW_FEE + 1, no_error()));
@@ -665,7 +656,7 @@ static int renew(uint32_t days, uint64_t limit)
 static void a_renewal_tops_up_to_sixty_days_once_a_quarter_is_used(void **unused)
 {
     (void)unused;
-    open_with_file(3, 46 + 7);
+    open_with_file(46 + 7);
     assert_false(client_rent_is_due(rig.client, rig_key(BOB), 0));
     assert_true(client_rent_is_due(rig.client, rig_key(BOB), 62));
     succeeds(renew(0, 0));
@@ -685,7 +676,7 @@ static void a_renewal_tops_up_to_sixty_days_once_a_quarter_is_used(void **unused
 static void a_renewal_pays_what_it_can(void **unused)
 {
     (void)unused;
-    open_with_file(3, 10);
+    open_with_file(10);
     leave_bob(2000000);
     fails(INCOMPLETE, "raise the limit", renew(100, 1000000));
     assert_int_equal(paid, 1000000);
@@ -708,7 +699,7 @@ static void a_withdrawal_allows_a_minute_for_reaching_the_log(void **unused)
 {
     struct dsdn_lease_now lease;
     (void)unused;
-    open_with_file(3, 100);
+    open_with_file(100);
     assert_true(dsdn_rent_lease(rig_state(), rig_key(BOB), chain.time_ms, &lease));
     const uint64_t most = lease.spare - 60 * COPIES, before = chain_balance(&chain, BOB);
     char advice[64];
@@ -727,7 +718,7 @@ static void a_network_without_rent_says_so(void **unused)
 {
     (void)unused;
     rig_begin();
-    chain_open(&chain, NULL);
+    chain_open(&chain, &(struct chain_options){.version = NEWEST_MAJOR});
     rig_become(BOB);
     fails(USAGE, "storage is free", dsdn_get_rent(rig.client, NULL, NULL, no_error()));
     fails(USAGE, "storage is free", dsdn_pay_rent(rig.client, NULL, 1, no_error()));
@@ -754,7 +745,7 @@ static const struct dsdn_row_node *first_node(void)
 static void an_empty_node_leaves_at_once(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network();
     gives(OK, chain_deposit(&chain, ALICE, rig_key(NODE_0), DSDN_NODE_ROLE_STORAGE, 7 * TOKEN));
     fails(USAGE, "another operator", retire((struct retire_request){0}));
     rig_become(ALICE);
@@ -770,7 +761,7 @@ static void an_empty_node_leaves_at_once(void **unused)
 static void only_force_leaves_chunks_with_fewer_replicas(void **unused)
 {
     (void)unused;
-    open_with_file(3, 30);
+    open_with_file(30);
     rig_become(ALICE);
     fails(INCOMPLETE, "or use --force", retire((struct retire_request){0}));
     assert_has(rig.notices, "1 chunk (1000 bytes) left to move; 0 without");
@@ -785,7 +776,7 @@ static void only_force_leaves_chunks_with_fewer_replicas(void **unused)
 static void a_node_with_a_last_replica_stays(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network();
     gives(OK, rent_pay(&chain, BOB, BOB, TOKEN));
     for (uint32_t i = 0; !first_node()->replica_cnt; i++) file_store(&chain, &file, BOB, i, 1);
     rig_become(ALICE);
@@ -805,7 +796,7 @@ static void cancel_the_retirement(void)
 static void a_cancelled_retirement_ends_the_command(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network();
     gives(OK, rent_pay(&chain, BOB, BOB, TOKEN));
     for (uint32_t i = 0; !first_node()->replica_cnt; i++) file_store(&chain, &file, BOB, i, 1);
     rig_become(ALICE);
@@ -823,7 +814,6 @@ int main(void)
         TEST(a_quote_counts_the_nodes_that_take_chunks),
         TEST(each_chunk_pays_for_at_least_256_kib),
         TEST(a_quote_is_what_the_upload_takes),
-        TEST(without_deposits_an_upload_pays_beyond_the_grace_period),
         TEST(a_quote_has_gas_for_each_transaction),
         TEST(a_resumed_upload_is_quoted_only_the_chunks_that_are_not_declared),
         TEST(a_resumed_upload_asks_again_only_if_the_file_has_changed),

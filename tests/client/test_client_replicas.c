@@ -201,7 +201,7 @@ static int open_network(void **unused)
     memset(&net, 0, sizeof net);
     net.nodes = "....";
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     chain.unchecked = true;
     gives(OK, rent_pay(&chain, ALICE, BOB, 100 * TOKEN));
     chain_node(&chain, rig_key(NODE_0 + 3), 1, 0, DSDN_NODE_ACTIVE);
@@ -557,6 +557,8 @@ static void raw_objects_are_declared_once_and_sent_again_to_other_nodes(void **u
     struct quote q;
     (void)unused;
     for (size_t i = 0; i < u.cnt; i++) client_raw_prepare(&objects[i], (struct dsdn_view){bytes, i + 1});
+    rig_turn_renewal_off();
+    const uint64_t nonce = nonce_of(BOB);
     dsdn_set_timeout(rig.client, 1);
     succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
     client_raw_quote(rig.client, &u, &q);
@@ -564,7 +566,7 @@ static void raw_objects_are_declared_once_and_sent_again_to_other_nodes(void **u
     const uint64_t balance = chain_balance(&chain, BOB);
     fails(INCOMPLETE, "only 0 of 33", client_raw_store(rig.client, &u, no_error()));
     assert_int_equal(balance - chain_balance(&chain, BOB), q.fee);
-    assert_true(nonce_of(BOB) == 2 && net.push_cnt == 33 && net.out_max == 16);
+    assert_true(nonce_of(BOB) == nonce + 2 && net.push_cnt == 33 && net.out_max == 16);
     client_raw_quote(rig.client, &u, &q);
     assert_true(!q.paid && !q.fee && !q.pay);
 
@@ -573,7 +575,7 @@ static void raw_objects_are_declared_once_and_sent_again_to_other_nodes(void **u
     net.nodes = "bbbb";
     *net.trace = 0;
     fails(INCOMPLETE, "only 0 of 1", client_raw_store(rig.client, &u, no_error()));
-    assert_true(strlen(net.trace) == 2 && net.trace[0] != net.trace[1] && nonce_of(BOB) == 2);
+    assert_true(strlen(net.trace) == 2 && net.trace[0] != net.trace[1] && nonce_of(BOB) == nonce + 2);
 
     /* At this price the lease lasts for less than a day.  Only explicit days extend it. */
     chain_set(&chain, "storage_price", 10000 * PRICE);

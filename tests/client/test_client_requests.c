@@ -104,7 +104,7 @@ static struct printed printed;
 static void become(int person)
 {
     rig_become(person);
-    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    succeeds(agent_begin(rig.client, AGENT_UPKEEP, no_error()));
 }
 
 static void open_network(struct chain_options options)
@@ -119,7 +119,7 @@ static void open_network(struct chain_options options)
 static int set_up(void **unused)
 {
     (void)unused;
-    open_network((struct chain_options){.version = 2, .parameters = {{"proof_rest_ms", 0}, {"receipt_min", 10}, {"storage_price", 0}}});
+    open_network((struct chain_options){.version = NEWEST_MAJOR, .parameters = {{"proof_rest_ms", 0}, {"receipt_min", 10}, {"storage_price", 0}}});
     return 0;
 }
 
@@ -167,7 +167,7 @@ static void the_faucets_payment_is_taken_from_the_log(void **unused)
 {
     char expected[200];
     tear_down(unused);
-    open_network((struct chain_options){.version = 5});
+    open_network((struct chain_options){.version = NEWEST_MAJOR});
     respond(404, "");
     respond_with_challenge(chain.log.genesis.hash);
     respond(202, "{\"amount\":\"99999\"}")->then = the_faucet_pays;
@@ -387,9 +387,11 @@ static void a_receipt_must_be_that_of_the_workload(void **unused)
 
 /* ---- claims ---- */
 
-/* NODE_0 collects rent for `file`.  Returns the receipt's row. */
+/* NODE_0 collects rent for `file` under protocol 2.0.0, whose claims show a block.  Returns the receipt's row. */
 static uint32_t earn(uint8_t receipt[32])
 {
+    tear_down(NULL);
+    open_network((struct chain_options){.version = 2, .parameters = {{"proof_rest_ms", 0}, {"receipt_min", 10}, {"storage_price", 0}}});
     chain_set(&chain, "storage_price", PRICE);
     gives(OK, rent_pay(&chain, CAROL, CAROL, TOKEN));
     file_store(&chain, &file, CAROL, 1, 3);

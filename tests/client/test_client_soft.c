@@ -63,7 +63,7 @@ static int set_up(void **unused)
 {
     (void)unused;
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     rig.stalled = true;
     counters.confirmed = 9;
     become(BOB);

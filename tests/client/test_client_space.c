@@ -29,6 +29,7 @@
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
 enum { FEES = 50, SPARE = 700, TRANSFER_FEE = 9, ROW_FEE = 10000, FIRST_FEES = TRANSFER_FEE + ROW_FEE };
+enum { LEASE_FEES = ROW_FEE + 1 }; /* of the lease that a first write creates, to set its payer */
 
 static struct client_space *space;
 static struct {
@@ -322,7 +323,7 @@ static int start(void **unused)
     (void)unused;
     memset(&t, 0, sizeof t);
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     chain.unchecked = true;
     chain_set(&chain, "transfer_fee", TRANSFER_FEE);
     rig_become(BOB);
@@ -446,7 +447,7 @@ static void a_transfer_covers_the_spool_and_the_most_copies(void **unused)
     t.status = (struct space_status){.packs.unstored_bytes = 7, .unpublished_cnt = 3};
     rig.declines = true;
     fails(INTERRUPTED, "", FUND(0, .bytes = 1000, .files = 2));
-    assert_int_equal(rig.price.amount, 3 * bytes + FEES + SPARE + FIRST_FEES);
+    assert_int_equal(rig.price.amount, 3 * bytes + FEES + SPARE + FIRST_FEES + LEASE_FEES);
     assert_true(rig.price.balance == 1000 * TOKEN && rig.price.days == 20 && !space_balance());
     t.buckets[0].copies = t.buckets[2].copies = 1;
     t.buckets[1].copies = 2;
@@ -521,7 +522,7 @@ static void a_quote_counts_packs_of_data_and_of_the_index(void **unused)
     assert_true(q.rented && q.chunks == 3 && q.days == 20 && q.pay == 3 * q.stored &&
                 q.spendable == 1000 * TOKEN);
     succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));
-    assert_true(!q.chunks && !q.paid && q.fee == FEES + FIRST_FEES);
+    assert_true(!q.chunks && !q.paid && q.fee == FEES + FIRST_FEES + LEASE_FEES);
     succeeds(client_space_deposit(space, FEES, no_error()));
     chain_set(&chain, "storage_price", 0);
     succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));

@@ -139,7 +139,7 @@ static int set_up(void **unused)
 {
     (void)unused;
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5, .parameters = {{"storage_price", 0}}});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR, .parameters = {{"storage_price", 0}}});
     chain.unchecked = true;
     rig.options.progress = on_progress;
     rig.options.timeout_s = 2;
@@ -338,6 +338,7 @@ static void a_public_file_is_known_by_its_object_and_copies(void **unused)
 {
     (void)unused;
     declare(1, 2, true);
+    rig_turn_renewal_off();
     for (uint32_t i = 0; i < 3; i++) {
         succeeds(put_as(OPTIONS(.is_public = true, .copies = 1 + (i + 1) % 3), 1));
         assert_string_equal(up.trace, i ? "old-census pay new" : "census pay known");

@@ -7,6 +7,7 @@
 #include "client/work/draw.h"
 #include "roles/registry/queries.h"
 #include "roles/registry/tenure.h"
+#include "tests/support/newest.h"
 
 #include <fcntl.h>
 
@@ -47,7 +48,7 @@ static int setup(void **unused)
     (void)unused;
     struct file f;
     rent_open(&chain, (struct chain_options){
-                          .version = 3, .parameters = {{"clock_step_ms", 30ll * DAY}, {"row_fee", 0}, {"storage_price", 0}}});
+                          .version = NEWEST_MAJOR, .parameters = {{"clock_step_ms", 30ll * DAY}, {"row_fee", 0}, {"storage_price", 0}}});
     file_make(&f, BOB, 1);
     gives(OK, file_declare(&chain, &f, 3));
     dsdn_object_key(key_bytes(&chain, BOB), f.id, module);

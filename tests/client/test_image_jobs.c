@@ -11,7 +11,6 @@
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
 /* Images as workloads, against the reducers: their limits, the life of their layers, and the way to a
  * catalog. */
-#define WORKLOAD_RIG_VERSION 6
 #include "tests/support/workload_rig.h"
 
 #include "client/catalog/publish.h"

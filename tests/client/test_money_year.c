@@ -321,7 +321,7 @@ static void expect_invoice(uint64_t from_ms, uint64_t spent)
 static void open_network(void)
 {
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 7});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     dsdn_engine_observe(chain.log.engine, NULL, NULL);
     set_parameters(&chain);
     for (int node = NODE_0; node < NODE_0 + NODES; node++) rig_transfer(ALICE, rig_key(node), 200 * TOKEN);

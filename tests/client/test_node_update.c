@@ -4,6 +4,7 @@
 
 #include "client/operator/operator.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 
 static const uint8_t ids[3][32] = {{0xab, 0x10}, {0xab, 0x20}, {0xcd}};
 static struct chain chain;
@@ -40,7 +41,7 @@ static struct dsdn_row_node *edit(int node)
 static int set_up(void **state)
 {
     (void)state;
-    chain_open(&chain, NULL);
+    chain_open(&chain, &(struct chain_options){.version = NEWEST_MAJOR});
     agent.key = chain.keys[ALICE];
     for (int i = 0; i < 3; i++) rows[i] = chain_node(&chain, ids[i], DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE);
     memcpy(edit(2)->operator, key_bytes(&chain, BOB), 32);

@@ -10,6 +10,7 @@
 #include "tests/support/chain_util.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/http_client.h"
+#include "tests/support/newest.h"
 
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -282,7 +283,7 @@ INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
     uint8_t key[32];
     (void)f;
     if (chain.log.engine) return chain_state(&chain);
-    chain_open(&chain, &(struct chain_options){.version = 5});
+    chain_open(&chain, &(struct chain_options){.version = NEWEST_MAJOR});
     memset(key, 7, 32);
     if (lacks_receipt && !dsdn_table_reserve(&chain_state(&chain)->tables[dsdn_TABLE_workload], 1, NULL))
         dsdn_workload_insert(chain_state(&chain), key);

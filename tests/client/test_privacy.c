@@ -6,7 +6,6 @@
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
 /* Who can read a private run, what its slot costs, and when the user is asked; against the reducers. */
-#define WORKLOAD_RIG_VERSION 6
 #include "tests/support/workload_rig.h"
 
 #include "client/work/privacy.h"
@@ -166,6 +165,8 @@ static void the_slot_lasts_for_a_throttled_transfer(void **unused)
     job.image->manifest.layers[job.image->manifest.layer_cnt++].size = 1500000000;
     assert_int_equal(client_job_transfer_ms(&job, rig.client), 0);
     chain_set(&chain, "network_price", 20000000);
+    assert_int_equal(client_job_transfer_ms(&job, rig.client), 0);
+    rig.client->options.read_budget = DSDN_READ_BUDGET_NONE;
     assert_int_equal(client_job_transfer_ms(&job, rig.client), 20 * MINUTE_MS);
     privacy.readers.cnt = 0;
     succeeds(client_privacy_choose_seller(rig.client, &job, NULL, &privacy, no_error()));

@@ -10,7 +10,6 @@
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
 /* The nodes, contracts and tokens of a service, as its owner's client handles them; against the reducers. */
-#define WORKLOAD_RIG_VERSION 6
 #include "tests/support/workload_rig.h"
 
 #include "client/deploy/service/contact.h"
@@ -80,7 +79,7 @@ static uint32_t hours_left(const struct owned *s)
 
 static void a_service_pays_for_and_cancels_only_its_own_contracts(void **unused)
 {
-    const uint64_t before = tokens(), hourly = 3 * (uint64_t)SLOT_PRICE, fees = 4 * (uint64_t)ROW_FEE;
+    const uint64_t before = tokens(), hourly = 3 * (uint64_t)SLOT_PRICE, fees = 8 * (uint64_t)ROW_FEE;
     (void)unused;
     place(&shop);
     place(&blog);
@@ -111,7 +110,8 @@ static void no_remedy_is_advised_while_another_command_changes_the_service(void 
     static const char advice[] = "`dsdn service renew shop` cancels what is not in use";
     int lock;
     (void)unused;
-    place(&shop);
+    succeeds(owned_choose(&shop, &plan, no_error()));
+    succeeds(owned_buy(&shop, &plan, no_error()));
     succeeds(agent_lock_file(rig.client, CLIENT_SERVICE_NOTES "/.shop.lock", false, &lock, no_error()));
     services_warn(rig.client);
     assert_lacks(rig.notices, "service renew shop");
@@ -143,7 +143,7 @@ static void a_plan_needs_memory_a_fair_price_consent_and_tokens(void **unused)
     rig_transfer(BOB, rig_key(ALICE), tokens() - 10 * TOKEN);
     succeeds(owned_choose(&shop, &plan, no_error()));
     assert_in_range(plan.cost, 4 * TOKEN, 5 * TOKEN);
-    assert_true(rig.price.amount >= plan.cost + owned_data_need(&shop, 1));
+    assert_true(rig.price.amount >= plan.cost + owned_data_need(&shop));
     rig.declines = true;
     fails(INTERRUPTED, "", owned_choose(&shop, &plan, no_error()));
     rig_transfer(BOB, rig_key(ALICE), 9 * TOKEN);
@@ -154,20 +154,18 @@ static void a_plan_needs_memory_a_fair_price_consent_and_tokens(void **unused)
 
 static void the_nodes_get_few_tokens_at_a_time(void **unused)
 {
-    const uint64_t daily = UINT64_C(24) * 60 * COMMIT_FEE;
+    const uint64_t gas = UINT64_C(16) * COMMIT_FEE;
     (void)unused;
     shop.unattended = true;
-    succeeds(owned_fund_data(&shop, 1, no_error()));
-    assert_int_equal(owned_data_balance(&shop), daily);
+    succeeds(owned_fund_data(&shop, no_error()));
+    assert_int_equal(owned_data_balance(&shop), gas);
     chain.keys[FILE_OWNER] = shop.data_key;
-    rig_transfer(FILE_OWNER, rig_key(ALICE), daily);
-    rig_pass(HOUR_MS);
-    succeeds(owned_fund_data(&shop, 1, no_error()));
+    rig_transfer(FILE_OWNER, rig_key(ALICE), gas);
+    succeeds(owned_fund_data(&shop, no_error()));
     assert_int_equal(owned_data_balance(&shop), 0);
     rig_pass(DAY_MS);
-    const uint64_t before = tokens();
-    succeeds(owned_fund_data(&shop, 365, no_error()));
-    assert_int_equal(owned_data_balance(&shop), before / 10);
+    succeeds(owned_fund_data(&shop, no_error()));
+    assert_int_equal(owned_data_balance(&shop), gas);
 }
 
 static void the_default_limit_pays_for_a_save_a_minute_only_without_a_standby(void **unused)
@@ -191,14 +189,14 @@ static void a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them(vo
     struct bucket_id id;
     (void)unused;
     chain.keys[FILE_OWNER] = shop.data_key;
-    succeeds(owned_fund_data(&shop, 1, no_error()));
+    succeeds(owned_fund_data(&shop, no_error()));
     bucket_id_of(&shop.data_key, SERVICE_BUCKET, &id);
     file_make(&head, FILE_OWNER, 1);
     memcpy(head.id, id.head, 32);
     gives(OK, file_declare(&chain, &head, 1));
     chain.nonces[BOB] = nonce_of(BOB);
     file_store(&chain, &own, BOB, 2, 1);
-    gives(OK, rent_pay(&chain, BOB, FILE_OWNER, TOKEN));
+    gives(OK, rent_pay(&chain, BOB, FILE_OWNER, TOKEN - 1)); /* setting the payer has paid one unit */
     const uint64_t before = tokens() + owned_data_balance(&shop);
     succeeds(owned_refund_data(&shop, false, no_error()));
     assert_true(owned_has_data(&shop));
@@ -209,6 +207,29 @@ static void a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them(vo
     assert_int_not_equal(client_quote_object(rig.client, own.id), DSDN_NO_ROW);
     shop.deployed = true;
     fails(NOT_FOUND, "starts it with an empty one", owned_prepare(&shop, no_error()));
+}
+
+static void an_outdated_network_gets_the_rent_of_the_data_in_advance(void **unused)
+{
+    struct file head;
+    struct bucket_id id;
+    (void)unused;
+    chain.keys[FILE_OWNER] = shop.data_key;
+    rig_transfer(BOB, shop.data_key.public_key, TOKEN);
+    chain_set(&chain, "storage_price", PRICE);
+    gives(OK, rent_pay(&chain, ALICE, FILE_OWNER, 10 * DAY_MS / SECOND_MS));
+    bucket_id_of(&shop.data_key, SERVICE_BUCKET, &id);
+    file_make(&head, FILE_OWNER, 1);
+    memcpy(head.id, id.head, 32);
+    gives(OK, file_declare(&chain, &head, 1));
+    assert_int_equal(file_place(&chain, &head), 1);
+    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(6, 0, 0);
+    dsdn_state_settle(rig_state());
+    assert_true(owned_data_end(&shop) < chain.time_ms + 11 * DAY_MS);
+    fails(USAGE, "must upgrade", owned_fund_data(&shop, no_error()));
+    succeeds(owned_pay_data_rent(&shop, no_error()));
+    assert_in_range(owned_data_end(&shop), chain.time_ms + 60 * DAY_MS, chain.time_ms + 68 * DAY_MS);
+    assert_int_equal(owned_data_limit(&shop), 0);
 }
 
 /* ---- what the node is told; the test plays it ---- */
@@ -345,6 +366,7 @@ int main(void)
         TEST(the_nodes_get_few_tokens_at_a_time),
         TEST(the_default_limit_pays_for_a_save_a_minute_only_without_a_standby),
         TEST(a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them),
+        TEST(an_outdated_network_gets_the_rent_of_the_data_in_advance),
         TEST(the_node_gets_a_newer_description_and_is_awaited_at_the_end),
         TEST(only_a_node_that_says_so_allows_calls),
         TEST(the_nodes_of_a_record_with_an_earlier_key_count_as_holders),

@@ -7,7 +7,6 @@
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
 /* The owner's commands wake a service's renewal once the account can pay again, against the reducers. */
-#define WORKLOAD_RIG_VERSION 7
 #include "tests/support/workload_rig.h"
 
 #include "client/deploy/service/owned.h"

@@ -8,6 +8,7 @@
 #include "client/files/probe.h"
 #include "client/files/spare.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 #include "tests/support/scratch.h"
 
 static struct chain chain;
@@ -134,7 +135,7 @@ static void admit_late_node(uint8_t number)
 static uint32_t upload(uint8_t late, int nodes_say)
 {
     struct dsdn_placement plan;
-    rent_open(&chain, (struct chain_options){.version = 3, .parameters = {{"row_fee", 0}, {"storage_price", 0}}});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR, .parameters = {{"row_fee", 0}, {"storage_price", 0}}});
     struct dsdn_state *s = chain_state(&chain);
     for (uint8_t i = 0; i < given.more_nodes; i++) {
         dsdn_node_ring(s, chain_node(&chain, (uint8_t[32]){2, i}, 1, 0, DSDN_NODE_ACTIVE));
@@ -217,7 +218,7 @@ static void the_census_is_kept_as_long_as_a_chunk_is_exposed(void **unused)
         assert_int_equal(pushes, cases[i].pushes);
         assert_int_equal(access(kept.path, F_OK) == 0, cases[i].warnings);
     }
-    rent_open(&chain, (struct chain_options){.version = 3});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     for (uint8_t run = 0; run < 3; run++) { /* resumes from the damaged file, starts anew, resumes */
         kept.fresh = false;
         assert_int_equal(client_census_open(&agent, &kept, run != 1, NULL), run ? DSDN_OK : DSDN_E_TRUNCATED);

@@ -6,6 +6,7 @@
 #include "sinks/exec/wasi/link.h"
 #include "tests/support/empty_program.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 
 enum { WORK_MIN = 10, LEAST = 100, MOST = 1000, ROYALTY = 50000, REFUSED = -1 };
 
@@ -28,7 +29,7 @@ static int64_t escrow(struct work_terms terms, uint64_t fee)
 static void the_default_and_the_minimum_include_the_royalty(void **unused)
 {
     (void)unused;
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     chain_set(&chain, "receipt_min", 1);
     chain_set(&chain, "work_min", WORK_MIN);
     for (int i = 0; i < 4; i++) {
@@ -68,7 +69,7 @@ static void a_models_program_is_stored_public_and_linked(void **unused)
                  {sizeof EMPTY_WASI_PROGRAM - 1, 0, 0, DSDN_E_FORMAT},
                  {DSDN_WASI_PROGRAM_MAX + 1, 0, 0, DSDN_E_TOO_LARGE}};
     (void)unused;
-    rent_open(&chain, (struct chain_options){.version = 4, .parameters = {{"storage_price", 0}}});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR, .parameters = {{"storage_price", 0}}});
     file_make(&model, CAROL, 1);
     gives(OK, file_declare(&chain, &model, 1));
     struct dsdn_state *s = chain_state(&chain);

@@ -5,6 +5,7 @@
 #include "client/money/fee.h"
 #include "roles/gas/queries.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 
 enum { GAS_PRICE = 3, HOUR_MS = 3600000 };
 
@@ -59,7 +60,7 @@ INSTEAD(int, agent_do, (struct dsdn * a, uint32_t event, const void *fields, ERR
 static int begin(void **state)
 {
     (void)state;
-    chain_open(&chain, &(struct chain_options){.version = 3, .parameters = {{"gas_price_min", GAS_PRICE}}});
+    chain_open(&chain, &(struct chain_options){.version = NEWEST_MAJOR, .parameters = {{"gas_price_min", GAS_PRICE}}});
     memset(&agent, 0, sizeof agent);
     agent.key = chain.keys[ALICE];
     memcpy(agent.follower.genesis.hash, chain.log.genesis.hash, 32);

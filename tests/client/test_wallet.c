@@ -14,7 +14,9 @@
 #include "statemachine/checkpoint.h"
 #include "statemachine/clock.h"
 #include "tests/support/chain_util.h"
+
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 #include "tests/support/scratch.h"
 #include "views/wallet.h"
 
@@ -62,14 +64,14 @@ INSTEAD(uint32_t, account_delegations,
     return cnt;
 }
 
-static void open_network(uint8_t version, bool primary)
+static void open_network(bool primary)
 {
     struct dsdn_sign_key keys[PEOPLE];
     for (int i = 0; i < PEOPLE; i++) keys[i] = key_of((uint8_t)i);
     struct dsdn_rec_validator_entry validators[] = {{keys[VALIDATOR].public_key, {0, 150000 * TOKEN}, {(const uint8_t *)"one", 3}},
                                                     {keys[RIVAL].public_key, {0, 50000 * TOKEN}, {(const uint8_t *)"two", 3}}};
     struct chain_options o = {.level = 2,
-                              .version = version,
+                              .version = NEWEST_MAJOR,
                               .primary = primary,
                               .parameters = {{"duty_ms", HOUR}, {"gas_price_min", GAS_PRICE}, {"issue_model", 1}, {"reward_pool", 1000000 * TOKEN},
                                              {"reward_years", 0}, {"row_fee", ROW_FEE}, {"uptime_min_bps", 7500}, {"validator_epoch_ms", HOUR}},
@@ -78,7 +80,6 @@ static void open_network(uint8_t version, bool primary)
                                               {.account = keys[VALIDATOR].public_key, .amount = {0, 5000 * TOKEN}}},
                               .validator_cnt = 2,
                               .validators = validators};
-    if (version < 4) memset(o.parameters, 0, sizeof o.parameters);
     chain_open(&w.chain, &o);
     w.chain.unchecked = true;
     w.dir = scratch_make();
@@ -92,7 +93,7 @@ static void open_network(uint8_t version, bool primary)
 static int set_up(void **unused)
 {
     (void)unused;
-    open_network(4, false);
+    open_network(false);
     return 0;
 }
 
@@ -352,7 +353,7 @@ static void the_history_includes_the_loss_on_unbonding_tokens(void **unused)
     struct statement m = {.type = STATEMENT_REWARDS};
     uint64_t lost = 0;
     tear_down(unused);
-    open_network(4, true);
+    open_network(true);
     pass(1);
     DOES(ALICE, DELEGATE, "two", "800");
     for (int i = 0; i < 3; i++) window(0);
@@ -405,16 +406,6 @@ static void advisory_votes(void **unused)
     REFUSES(ALICE, VOTE, "first", "yes", "number of a proposal");
     DOES(ALICE, VOTE, "1", "Abstain");
     says(w.text, "abstain on proposal 1");
-}
-
-static void older_networks_say_why(void **unused)
-{
-    (void)unused;
-    open_network(3, false);
-    REFUSES(ALICE, DELEGATE, "one", "100", "delegation needs protocol 4.0.0, but this network runs 3.0.0");
-    REFUSES(VALIDATOR, UNJAIL, NULL, NULL, "needs protocol 4.0.0");
-    DOES(ALICE, PAY, address(CAROL), "1");
-    DOES(VALIDATOR, STAKE, NULL, "1");
 }
 
 /* ---- history ---- */
@@ -862,7 +853,6 @@ int main(void)
         TEST(the_history_includes_the_loss_on_unbonding_tokens),
         TEST(stake_and_jail),
         TEST(advisory_votes),
-        cmocka_unit_test_teardown(older_networks_say_why, tear_down),
         TEST(transactions_are_found),
         TEST(invoices_have_the_prices_of_their_time),
         TEST(invoices_bill_each_cost_to_its_payer_only),

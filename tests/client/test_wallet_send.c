@@ -24,14 +24,14 @@ static struct preview preview;
 static bool dry_run;
 static int answer; /* to the question after the preview */
 
-static void open_network(uint8_t version)
+static void open_network(void)
 {
     const struct dsdn_sign_key key = key_of(VALIDATOR);
     const struct dsdn_rec_validator_entry validator = {key.public_key, {0, 100000 * TOKEN}, {(const uint8_t *)"one", 3}};
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = version,
-                                             .parameters = {{version > 2 ? "clock_step_ms" : NULL, NEVER_LATE}, {"gas_price_min", GAS_PRICE}},
-                                             .validator_cnt = version > 2,
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR,
+                                             .parameters = {{"clock_step_ms", NEVER_LATE}, {"gas_price_min", GAS_PRICE}},
+                                             .validator_cnt = 1,
                                              .validators = &validator});
     chain.unchecked = true;
     rig_become(BOB);
@@ -42,7 +42,7 @@ static void open_network(uint8_t version)
 static int set_up(void **unused)
 {
     (void)unused;
-    open_network(5);
+    open_network();
     return 0;
 }
 
@@ -657,12 +657,14 @@ static void statistics_need_a_month_that_the_log_has_reached(void **unused)
     assert_has(printed.json.bytes, "\"complete\":true");
 }
 
-static void older_networks_have_no_bumps_and_no_market(void **unused)
+static void lower_feature_levels_have_no_market_and_no_bumps(void **unused)
 {
-    tear_down(unused);
-    open_network(2);
-    fails(USAGE, "no gas before protocol 3.0.0", bump(pay_in_vain(CAROL, "1", NULL).text));
-    fails(USAGE, "runs 2.0.0 at level 2", TRADE("cancel", "abcdef01"));
+    (void)unused;
+    const struct id pending = pay_in_vain(CAROL, "1", NULL);
+    dsdn_sys_head_edit(rig_state(), 0)->feature_level = 1;
+    fails(USAGE, "has no market: its feature level is 1", TRADE("cancel", "abcdef01"));
+    dsdn_sys_head_edit(rig_state(), 0)->feature_level = 0;
+    fails(USAGE, "charges no gas", bump(pending.text));
 }
 
 /* ---- older history, and limits of the market ---- */
@@ -870,7 +872,7 @@ int main(void)
         TEST(an_interrupted_trade_is_shown_even_if_it_could_not_be_made_again),
         TEST(an_interrupted_order_is_posted_once),
         TEST(statistics_need_a_month_that_the_log_has_reached),
-        TEST(older_networks_have_no_bumps_and_no_market),
+        TEST(lower_feature_levels_have_no_market_and_no_bumps),
         TEST(without_history_only_a_payment_that_was_shown_is_known),
         TEST(an_outcome_that_could_not_be_printed_is_shown_again),
         TEST(only_its_own_nonce_and_request_matter_to_a_transaction),

@@ -273,13 +273,6 @@ static void only_workers_that_the_log_would_choose_count(void **unused)
     fails(USAGE, "this is a Linux program", load(PROGRAM(linux_program, .store = key_file_of(BOB))));
     succeeds(load(PROGRAM(succeeding, .input = "/dev/null", .store = key_file_of(BOB))));
     assert_true(!job.parts[JOB_INPUT].path && job.parts[JOB_STORE].path);
-
-    job.workload.module.len = DSDN_WASM_MODULE_MAX_V2 + 1;
-    succeeds(client_job_allowed(&job, rig.client, no_error()));
-    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(2, 0, 0);
-    fails(TOO_LARGE, "until it upgrades", client_job_allowed(&job, rig.client, no_error()));
-    job.workload.module.len--;
-    succeeds(client_job_allowed(&job, rig.client, no_error()));
 }
 
 /* ---- results ---- */

@@ -10,6 +10,7 @@
 #     if can_run PART WHAT...       the same for a part of the test
 #     skip REASON                   skips the test
 #     skip_part PART REASON         reports a part that did not run
+#     newest_major                  prints N of the newest protocol, N.0.0
 #
 # WHAT is a program, a path, or one of the words in `is_available`.  The exit status is 0 for passed, 77 for skipped, and 1 for failed.
 # With DSDN_FAIL_FAST=1 a script ends at its first failure.
@@ -30,6 +31,8 @@ fi
 
 failed=0
 tests_folder=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
+
+newest_major() { sed -n 's/^#define DSDN_PROTOCOL_NEWEST *DSDN_PROTOCOL(\([0-9]*\), 0, 0)$/\1/p' "$tests_folder/../roles/protocol.h"; }
 
 after_failure() { :; }
 fail() {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# `dsdn bucket` on real nodes: heads move on protocol 2.0.0 and, with gas, on 3.0.0; the space is funded and pays its rent; two
+# `dsdn bucket` on real nodes: heads move, with gas; the space is funded and pays its rent; two
 # machines write at once; and the key alone brings the buckets back.
 # usage: test_bucket.sh DIRECTORY with the programs
 set -u
@@ -9,13 +9,10 @@ bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=50 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH
-trap 'DSDN_DEV=$work/2.0.0 "$run" stop; DSDN_DEV=$work/3.0.0 "$run" stop; clean_up' EXIT
+export DSDN_DEV=$work/network DSDN_HOME=$work/network/user
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
-start() { # PROTOCOL PARAMETER
-    export DSDN_DEV=$work/$1 DSDN_HOME=$work/$1/user
-    DSDN_PROTOCOL=$1 DSDN_PARAMETERS="$no_missed_challenges $2" "$run" start >started 2>err || { cat err; exit 1; }
-}
 new_home() { # NAME [KEY]: with the network's settings and nothing else
     mkdir "$1" && cp "$DSDN_HOME"/{network,genesis.json} "$1"
     if [ $# = 2 ]; then cp "$2" "$1/key"; else dsdn key "$1/key" >"$1.public"; fi
@@ -30,32 +27,14 @@ refuses 1 "takes no --cipher" dsdn bucket create photos --public --cipher aes
 refuses 1 "xchacha20-poly1305 or aes-256-gcm" dsdn bucket create photos --cipher des
 for keep in 5 h 1w 99999999999999999999d 36501d; do refuses 1 "such as 0, 30m" dsdn bucket create photos --keep $keep; done
 
-# ---- protocol 2.0.0, on a second network meanwhile ----
-released() {
-    mkdir released && cd released || exit 1
-    DSDN_PORTS=$((port_range + 15))
-    start 2.0.0 row_fee=10000
-    ends 0 dsdn bucket create photos --copies 2
-    says "to space 0" err
-    refuses 2 "exists already" dsdn bucket create photos
-    ends 0 dsdn bucket set dsdn://photos --keep 7d
-    lacks "to space 0" err # the first transfer had fees to spare
-    ends 0 dsdn bucket status photos --json
-    says '"generation":2,'
-    says '"copies":2,"keep_ms":604800000,'
-    says '"packs_short_of_copies":0,'
-    "$run" stop
-    return $failed
-}
-released &
-other=$!
-
-# ---- protocol 3.0.0 with gas ----
-start 3.0.0 gas_price_min=8
+# ---- creating and changing ----
+DSDN_PARAMETERS="$no_missed_challenges gas_price_min=8" "$run" start >started 2>err || { cat err; exit 1; }
 new_home poor
 refuses 6 "are missing" dsdn bucket create photos --home poor
 refuses 1 "use a --space below 20" dsdn bucket create photos --space 20
 ends 0 dsdn bucket create photos --cipher aes
+says "to space 0" err
+refuses 2 "exists already" dsdn bucket create photos
 
 # The nonce lets one of two commits on the same head through, and the other is made again.
 new_home laptop "$DSDN_HOME/key"
@@ -64,11 +43,13 @@ ends 0 dsdn bucket set photos --keep 0
 wait $! || fail "share: $(cat shared.err)"
 ends 0 dsdn bucket status photos --json
 says '"generation":3,'
+says '"packs_short_of_copies":0,'
 says "\"keep_ms\":0,"
 says "\"readers\":[\"$(<poor.public)\"]"
 says "$(<shared)"
 
 ends 0 dsdn bucket take-over photos --home laptop
+lacks "to space 0" err # the first transfer had fees to spare
 refuses 2 "only the gateway on" dsdn bucket unshare photos "$(<poor.public)"
 refuses 2 "or use --force" dsdn bucket release photos
 ends 0 dsdn bucket release photos --force
@@ -82,7 +63,8 @@ refuses 1 "not a file" dsdn status "$head" --owner "$owner"
 ends 0 dsdn list --all --long
 [ ! -s out ] || fail "buckets are listed as files: $(cat out)"
 
-# ---- rent and tokens ----
+# ---- rent and tokens, without automatic renewal ----
+ends 0 dsdn rent auto off
 ends 0 dsdn rent --min-days 30 --metrics metrics
 says "space 19 "
 says "dsdn_rent_deletion_timestamp_seconds{owner=\"$owner\"} 1" metrics
@@ -130,6 +112,5 @@ ends 0 dsdn bucket flush
 ends 0 dsdn bucket status photos --home recovered --json
 says '"readers":[]'
 
-wait $other || failed=1
 [ $failed = 0 ] && echo "all good"
 exit $failed

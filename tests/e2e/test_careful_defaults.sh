@@ -12,7 +12,7 @@ work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user
 trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
-DSDN_PROTOCOL=7.0.0 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts challenge_ms=1000" \
+DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts challenge_ms=1000" \
     "$run" start >out 2>err || { cat err; exit 1; }
 mkdir -m 700 other && cp "$DSDN_HOME"/{key,network,genesis.json} other/
 

@@ -16,7 +16,7 @@ for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator ds
     says "usage: $program " out
     ends 0 "$bin/$program" -h
     ends 0 "$bin/$program" --version
-    [ $program = dsdn-devnet ] || grep -qxE "$program [0-9.]+ \(protocols 1\.0\.0 to [5-9]\.0\.0\)" out || fail "--version: $(cat out)"
+    [ $program = dsdn-devnet ] || grep -qxE "$program [0-9.]+ \(protocols 1\.0\.0 to $(newest_major)\.0\.0\)" out || fail "--version: $(cat out)"
     refuses 1 'did you mean --help' "$bin/$program" --hepl
     refuses 1 'write the file as ./-notes' "$bin/$program" -notes
     ends 1 "$bin/$program" completion csh

@@ -202,13 +202,9 @@ ends 0 dsdn run words.wasm --input less --patience "$patience"
 ends 0 dsdn run words.wasm --input <(echo from a pipe too) --patience "$patience"
 says "4 words, 4 in all"
 
-# ---- a module above 4 MiB needs protocol 3.0.0
-if [ "$(rows head | jq -r .version)" -ge $((3 << 32)) ]; then
-    ends 0 dsdn run largest.wasm --input text --patience "$patience"
-    says "3 words, 3 in all"
-else
-    refuses 4 "until it upgrades to protocol 3.0.0" dsdn run largest.wasm --input text
-fi
+# ---- a module above 4 MiB
+ends 0 dsdn run largest.wasm --input text --patience "$patience"
+says "3 words, 3 in all"
 
 # ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart
 echo "soon gone" >gone

@@ -15,7 +15,7 @@ after_failure() { exit 1; }
 
 payment=5000000 payment_bytes=$((256 << 20))
 prices="network_price=$((4 * payment)) row_fee=1000000 gas_price_min=8"
-export DSDN_PROTOCOL=7.0.0 DSDN_S3=1 DSDN_S3_CACHE=1 DSDN_NODE_FREE_MBIT=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices"
+export DSDN_S3=1 DSDN_S3_CACHE=1 DSDN_NODE_FREE_MBIT=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices"
 "$run" start >started 2>err || { cat err; exit 1; }
 
 get() { curl -fsS --noproxy '*' "$@"; }

@@ -10,7 +10,7 @@ work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
-DSDN_PROTOCOL=3.0.0 DSDN_PARAMETERS=$no_missed_challenges "$run" start >out 2>err || { cat err; exit 1; }
+DSDN_PARAMETERS=$no_missed_challenges "$run" start >out 2>err || { cat err; exit 1; }
 head -c 1500000 /dev/urandom >film
 
 for code in 8 8+ +4 8+4x; do refuses 1 "such as 8+4" dsdn upload film --erasure $code; done

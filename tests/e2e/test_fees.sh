@@ -22,7 +22,7 @@ http=http://127.0.0.1:$port
 operator=$(dsdn key operator.key)
 payer=$(dsdn key payer.key)
 succeeds dsdn-coordinator init --network test --key sequencer.key --da "$da" --chain-id celestia --token-file token.read \
-    --protocol 3.0.0 --feature-level 2 --account "$operator=501" --account "$payer=1" --parameter fork_window=3 --unsafe -o genesis.json
+    --feature-level 2 --account "$operator=501" --account "$payer=1" --parameter fork_window=3 --unsafe -o genesis.json
 
 start() { # OPTION...
     dsdn-coordinator --genesis genesis.json --key sequencer.key --data data --da "$da" --token-file token.write --poll 20 \

@@ -18,7 +18,7 @@ start() { # NAME COMMAND...
 }
 make_genesis() { # NAME
     succeeds dsdn-coordinator init --network "$1" --key key --chain-id celestia --token-file token.read -o "$1.json" \
-        --da "celestia:$da?namespace=$(printf '%038d' 0)6473646e2d6669727374" --protocol 3.0.0 --parameter ring_wait_ms=0
+        --da "celestia:$da?namespace=$(printf '%038d' 0)6473646e2d6669727374" --parameter ring_wait_ms=0
 }
 
 # A WASI program as linkers lay it out by default, and with --stack-first.

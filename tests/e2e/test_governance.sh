@@ -1,8 +1,8 @@
 #!/bin/bash
-# A network goes from protocol 2.0.0 to 7.0.0, from Bootstrap to Full mode, and by vote to 7.1.0.
+# A network goes from protocol 2.0.0 to the newest, from Bootstrap to Full mode, and by vote to the next minor version.
 #
-# There is no real 7.1.0, and votes need 4.0.0.  So the founders decide the first upgrade, and the second uses the programs in next/,
-# which are the same except that they know 7.1.0 (tests/tools/next_release.c).  The programs of this release play the old ones.
+# That version is not real, and votes need 4.0.0.  So the founders decide the first upgrade, and the second uses the programs in next/,
+# which are the same except that they know it (tests/tools/next_release.c).  The programs of this release play the old ones.
 # It also runs the commands of "Activate a protocol version" in docs/guide/upgrade.md.
 # usage: test_governance.sh DIRECTORY with the programs
 set -u
@@ -12,15 +12,20 @@ bin=$(realpath "$1")
 # shellcheck source=tests/e2e/manual.sh
 . "$tests_folder/e2e/manual.sh"
 
-V7=30064771072 V7_1=30064836608 TOKEN=100000000
+major=$(newest_major)
+newest=$major.0.0 next=$major.1.0 NEWEST=$((major << 32)) NEXT=$((major << 32 | 1 << 16)) TOKEN=100000000
 profile="" block_ms=250 stakes=(500000 50000 50000 50000 50000)
 validator_options=(--audit file --poll 250)
 add_account ann 10
 add_account ben 10
 add_account owner 100000
 add_key grantee cat
-start_network 5 --protocol 2.0.0 --founder "${key[ann]}" --founder "${key[ben]}" --founder "${key[cat]}" \
+start_devnet
+write_genesis 5 --founder "${key[ann]}" --founder "${key[ben]}" --founder "${key[cat]}" \
     --parameter unbonding_ms=2000 --parameter validator_epoch_ms=2000 --parameter attest_every=5 --parameter "$no_missed_challenges"
+succeeds old_genesis 2 genesis.json
+start_coordinator
+for name in "${validators[@]}"; do start_validator "$name"; done
 
 gov() { # NAME COMMAND ARGUMENT...
     local signs=(--yes)
@@ -43,9 +48,9 @@ reaches() { # NUMBER PATTERN
 }
 parameter_is() { row_is parameter ".key == \"$1\" and .value == \"$2\""; }
 
-# Runs a command of the chapter on a machine that has joined the network.  VERSION is 7.1.0, and v5 proposes.
+# Runs a command of the chapter on a machine that has joined the network.  VERSION is $next, and v5 proposes.
 reader() { # COMMAND
-    local command=${1/ VERSION/ 7.1.0}
+    local command=${1/ VERSION/ $next}
     [[ $command != *" decide "* && $command != *" propose "* ]] || command+=" --yes"
     DSDN_HOME=home DSDN_VALIDATOR_KEY=v5.key ends 0 typed "unset DSDN_UNSAFE; ${command:-false}"
 }
@@ -93,56 +98,39 @@ first_batch_of() { # VERSION LOG
     echo "$low"
 }
 
-# ---- 2.0.0: a file and its lease ----
-address=127.0.0.1:$(free_port)
-node_init=(dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1)
-start_node() {
-    launch node dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 100 --listen "$address" \
-        --http 127.0.0.1:0
-}
-succeeds "${node_init[@]}" --operator "${key[reserve]}"
-succeeds as reserve stake "$(dsdn key node/key)" 500
-succeeds "${node_init[@]}" --operator-key reserve.key --nonce 2 --coordinator "$http" --post
-start_node
-await row_is node '.status == 1' || fail "the node does not become active: $(tail -3 node.log)"
-head -c 100000 /dev/urandom >file
-succeeds as owner upload file --copies 1
-stop node # its receipts would move tokens
+# ---- 2.0.0: a lease ----
+succeeds as owner rent pay 5
 
-# ---- the founders activate 7.0.0, which moves no tokens ----
+# ---- the founders activate the newest version, which moves no tokens ----
 gov_refuses "need protocol 4.0.0" v1 propose text --title "too early"
-gov_refuses "2 founders must agree" ann decide upgrade 7.0.0 --delay 1h
-gov_refuses NOT_AUTHORISED v1 decide upgrade 7.0.0 --delay 1h
-unconfirmed=1 gov_refuses "Add --yes to sign" ann decide upgrade 7.0.0 --delay 1h --with ben.key
-gov_refuses "named twice" ann decide upgrade 7.0.0 --delay 1h --with ben.key --approver "${key[ben]}" -o draft.json
-gov_refuses "needs -o FILE" ann decide upgrade 7.0.0 --delay 1h --approver "${key[ben]}"
-gov_refuses "is not a founder's" ann decide upgrade 7.0.0 --delay 1h --approver "${key[owner]}" -o draft.json
-succeeds gov ann decide upgrade 7.0.0 --delay 1h --approver "${key[ben]}" -o draft.json
+gov_refuses "2 founders must agree" ann decide upgrade "$newest" --delay 1h
+gov_refuses NOT_AUTHORISED v1 decide upgrade "$newest" --delay 1h
+unconfirmed=1 gov_refuses "Add --yes to sign" ann decide upgrade "$newest" --delay 1h --with ben.key
+gov_refuses "named twice" ann decide upgrade "$newest" --delay 1h --with ben.key --approver "${key[ben]}" -o draft.json
+gov_refuses "needs -o FILE" ann decide upgrade "$newest" --delay 1h --approver "${key[ben]}"
+gov_refuses "is not a founder's" ann decide upgrade "$newest" --delay 1h --approver "${key[owner]}" -o draft.json
+succeeds gov ann decide upgrade "$newest" --delay 1h --approver "${key[ben]}" -o draft.json
 says "${key[ben]}" draft.json
 mkdir founders && cp ann.key founders/1.key && cp ben.key founders/2.key && cp cat.key founders/3.key
 schedule=$(block guide/upgrade "Upgrade as the founders" bash)
 reader "$schedule"
 overview
 says 2.0.0 <(head -n 1 out)
-says "protocol becomes 7.0.0"
+says "protocol becomes $newest"
 reader "$(quoted guide/upgrade "Upgrade as the founders" ' decide ') --key ${schedule#* --key }"
 overview
 ! grep "protocol becomes" out || fail "the upgrade is not withdrawn"
-decide upgrade 7.0.0
-await row_is head ".version == \"$V7\"" || fail "7.0.0 is not activated"
+decide upgrade "$newest"
+await row_is head ".version == \"$NEWEST\"" || fail "$newest is not activated"
 reader "$(quoted guide/upgrade "Upgrade as the founders" '^dsdn-validator [a-z]+$')"
-names_7() { [[ $(head -n 1 out) = *7.0.0* ]] || { overview && false; }; }
-await names_7 || fail "the first line does not name 7.0.0: $(cat out)"
-batch=$(first_batch_of $V7 coordinator/log)
+names_newest() { [[ $(head -n 1 out) = *"$newest"* ]] || { overview && false; }; }
+await names_newest || fail "the first line does not name $newest: $(cat out)"
+batch=$(first_batch_of $NEWEST coordinator/log)
 for at in $((batch - 1)) "$batch"; do
     for table in account stake supply; do dsdn-replay query coordinator/log --require authorised --at "seq:$at" --table $table --format ndjson --quiet; done >"money.$at"
 done
 says '"held":' "money.$batch"
 diff "money.$((batch - 1))" "money.$batch" || fail "the upgrade moved tokens"
-start_node
-succeeds as owner get file -o copy
-cmp file copy || fail "the file differs after the upgrade"
-stop node
 
 # ---- Bootstrap mode: votes are advice ----
 began=$SECONDS
@@ -152,10 +140,10 @@ decide parameter vote_ms $vote_ms
 decide parameter duty_ms 3s
 await parameter_is vote_ms $vote_ms && await parameter_is duty_ms 3000 || fail "the founders' changes do not take effect"
 
-succeeds gov ann decide upgrade 7.1.0 --delay 7d --with ben.key
+succeeds gov ann decide upgrade "$next" --delay 7d --with ben.key
 reader "$(quoted guide/upgrade "Upgrade by vote" ' propose ')"
-says "Action     cancel the upgrade to protocol 7.1.0"
-succeeds gov ann decide cancel-upgrade 7.1.0 --with ben.key
+says "Action     cancel the upgrade to protocol $next"
+succeeds gov ann decide cancel-upgrade "$next" --with ben.key
 
 carry v1 v1 parameter batch_gas 50000000
 advice=$number
@@ -208,11 +196,11 @@ carry v4 v1 parameter slash_first_bps 600
 slash=$number
 says "time lock of 60 minutes" plan
 epoch=$(gov v1 proposals --json | jq -r '.epoch | tonumber + 1800')
-ends 0 gov v1 propose upgrade 7.1.0 --epoch "$epoch" --dry-run
+ends 0 gov v1 propose upgrade "$next" --epoch "$epoch" --dry-run
 says "expected at $(date -ud "@$((2 * epoch))" '+%F %T')" err
 reader "$(block guide/upgrade "Upgrade by vote" bash)" # nobody votes on it
-says "Action     upgrade to protocol 7.1.0"
-carry v1 "v1 v2 v3 v4 v5" upgrade 7.1.0 --delay "$((vote_ms + 5000))ms"
+says "Action     upgrade to protocol $next"
+carry v1 "v1 v2 v3 v4 v5" upgrade "$next" --delay "$((vote_ms + 5000))ms"
 upgrade=$number
 reaches "$slash" locked
 gov_refuses PROPOSAL_LOCKED v4 execute "$slash"
@@ -230,19 +218,19 @@ for name in v4 v3 v2; do stop $name && start_validator $name; done
 stop coordinator && start_coordinator
 stop v1 && start_validator v1
 reaches "$upgrade" executed
-await row_is head ".version == \"$V7_1\"" || fail "7.1.0 is not activated"
+await row_is head ".version == \"$NEXT\"" || fail "$next is not activated"
 until_says UPGRADE_REQUIRED v5.log
 PATH=$old_path refuses 6 UPGRADE_REQUIRED dsdn-replay --verify coordinator/log
 
 # The runbook: install the new release, and start it on the same data.  `finish` checks the roots that the validators report.
 stop v5 2>/dev/null
 start_validator v5
-batch=$(first_batch_of $V7_1 coordinator/log)
+batch=$(first_batch_of $NEXT coordinator/log)
 for name in "${validators[@]}"; do
-    await row_is standing ".validator == \"${key[$name]}\" and (.sequence | tonumber) > $batch" || fail "$name reports no root of 7.1.0"
+    await row_is standing ".validator == \"${key[$name]}\" and (.sequence | tonumber) > $batch" || fail "$name reports no root of $next"
     stop "$name"
     dsdn-replay query "$name/log" --require authorised --at "seq:$batch" --table head --format ndjson --quiet >"head.$name"
-    says "\"version\":\"$V7_1\"" "head.$name"
+    says "\"version\":\"$NEXT\"" "head.$name"
     cmp head.v1 "head.$name" || fail "$name has another batch $batch"
 done
 

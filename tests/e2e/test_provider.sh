@@ -41,7 +41,7 @@ coordinator=''
 # ---- a generated network, audited under a rate limit ----
 
 ends 0 dsdn-coordinator sample --shape busy --events 500 --da "$da" --token-file token.write -o genesis.json
-says '"version_major": 7,' own.json
+says "\"version_major\": $(newest_major)," own.json
 says '"version_major": 5,' genesis.json # the last released protocol, so that benchmarks can compare with that release
 call devnet.Produce '[300]' >/dev/null
 reading=(--genesis genesis.json --token-file token.read)

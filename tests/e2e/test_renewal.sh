@@ -14,7 +14,7 @@ cd "$work" || exit 1
 after_failure() { exit 1; }
 
 prices="storage_price=66666666 row_fee=1000000 row_deposit=1000000 gas_price_min=8 rent_grace_ms=2592000000 rent_review_ms=2419200000"
-DSDN_PROTOCOL=7.0.0 DSDN_S3=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices" "$run" start >started 2>err || { cat err; exit 1; }
+DSDN_S3=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices" "$run" start >started 2>err || { cat err; exit 1; }
 
 holds() { dsdn rent --json "${@:2}" 2>/dev/null | jq -e ".details | $1" >/dev/null; }
 expect() { holds "$@" || fail "not $1: $(dsdn rent "${@:2}" 2>&1)"; }

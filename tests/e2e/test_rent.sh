@@ -15,7 +15,7 @@ cd "$work" || exit 1
 after_failure() { exit 1; }
 
 prices="storage_price=5000000 row_fee=10000 gas_price_min=8 rent_grace_ms=604800000"
-DSDN_PROTOCOL=7.0.0 DSDN_S3=1 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices claim_ms=86400000 challenge_ms=1000" \
+DSDN_S3=1 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices claim_ms=86400000 challenge_ms=1000" \
     "$run" start >started 2>err || { cat err; exit 1; }
 
 rent() { dsdn rent --json 2>/dev/null | jq -r ".details | $1"; }

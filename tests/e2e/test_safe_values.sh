@@ -11,7 +11,6 @@ add_key coordinator v1
 init=(dsdn-coordinator init --network test --key coordinator.key --da "$da" --token-file token.read)
 
 for name in mainnet pilot testnet computechain; do succeeds "${init[@]}" --profile $name --draft -o $name.draft; done
-for version in 1 2 3 4; do succeeds "${init[@]}" --protocol $version.0.0 -o $version.json; done
 refuses 1 "origin_lag_max 299 is unsafe: the log stops" "${init[@]}" --parameter origin_lag_max=299 -o genesis.json
 says "at least 300. --unsafe" err
 refuses 1 "no token price" "${init[@]}" --profile mainnet --draft --parameter tariff_mode=2 --parameter price_emergency=0 -o draft

@@ -52,7 +52,7 @@ if [ "$members" != 1 ]; then
     done
     authority=(--committee committee-1.json)
 fi
-succeeds dsdn-coordinator init --network repair --protocol 3.0.0 --chain-id celestia --da "$da" --token-file token.read --feature-level 2 \
+succeeds dsdn-coordinator init --network repair --chain-id celestia --da "$da" --token-file token.read --feature-level 2 \
     "${authority[@]}" --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" \
     ${DSDN_LEAVE_MS:+--unsafe --parameter "leave_ms=$DSDN_LEAVE_MS"} -o genesis.json
 for m in $(seq "$members"); do

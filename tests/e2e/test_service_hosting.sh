@@ -5,8 +5,7 @@ set -u
 # shellcheck source=tests/e2e/hosted.sh
 . "$(dirname "$0")/hosted.sh"
 public_prices="storage_price=66666666 row_deposit=1000000 row_fee=1000000 gas_price_min=8"
-# Before protocol 7.0.0, the space of /data lives on transfers and can run dry.  test_service_lasts.sh has the later way.
-start_image_network "$1" DSDN_PROTOCOL=6.0.0 DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges $public_prices"
+start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges $public_prices"
 deploy_notes 'save_seconds: 3600'
 answers v1:empty
 inside() { ends 0 dsdn exec notes -- sh -c "$1"; }
@@ -73,6 +72,9 @@ drain_to() { # TOKENS
     dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$surplus" >out 2>err </dev/null
 }
 await is_idle || fail "saves without a change cost tokens"
+# Without its payer, the space lives on its balance and can run dry.
+ends 0 dsdn transfer "$(dsdn key data.key)" 5 --yes
+await dsdn rent auto off --key data.key >out 2>err || fail "the space keeps its payer: $(<err)"
 await drain_to 0.5 || fail "cannot drain the space: $(<err)"
 await save_failures 1 || fail "periodic saves may spend the reserve"
 set_note reserve
@@ -107,12 +109,3 @@ for n in $active $standby; do await has_role "$n" ended || fail "node $n goes on
 has_last_note() { rm -rf saved && dsdn download "$link" -o saved >out 2>err && file_has last saved/note; }
 await has_last_note || fail "the last save is missing: $(<err)"
 (cd saved && md5sum --quiet -c sum) || fail "a saved file differs"
-
-# ---- a renewal that cannot rent nodes still pays for the data ----
-rent_paid() { ends 0 dsdn rent --key data.key --full --json && text paid out; }
-ends 0 dsdn rent withdraw --key data.key "$(rent_paid | awk '{ printf "%.8f", $1 / 1e8 * 0.8 }')"
-before=$(rent_paid)
-ends 0 dsdn balance --full --json
-ends 0 dsdn transfer "$(dsdn key data.key)" "$(text balance out | awk '{ printf "%.8f", $1 / 1e8 - 1 }')"
-refuses 6 'no contract was bought' dsdn service renew notes
-[ "$(rent_paid)" -gt "$before" ] || fail "the rent of /data was not paid"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A service begins on protocol 6.0.0, and after the upgrade lasts without its owner: both of its nodes are replaced.  The owner restores
+# A service lasts without its owner: both of its nodes are replaced.  The owner restores
 # snapshots of /data, locks out the nodes that have left, and recovers from a node that has erased the bucket.
 # usage: test_service_lasts.sh DIRECTORY with the programs
 set -u
@@ -8,7 +8,7 @@ set -u
 # shellcheck source=tests/e2e/journey.sh
 . "$(dirname "$0")/journey.sh"
 needs python3
-start_image_journey "$1" DSDN_OPERATORS=4 DSDN_PROTOCOL=6.0.0 DSDN_BLOCK_MS=200 DSDN_IDLE_MS=1000 \
+start_image_journey "$1" DSDN_OPERATORS=4 DSDN_BLOCK_MS=200 DSDN_IDLE_MS=1000 \
     DSDN_PARAMETERS="storage_price=66666666 gas_price_min=8 row_fee=10000 row_deposit=1000000 $no_missed_challenges $no_storage_receipts"
 
 deploy() { # VERSION
@@ -20,7 +20,6 @@ status_holds() { # FILTER
 }
 id_of() { dsdn key "$dev/node-$1/key"; } # N
 rows() { dsdn-replay query "$dev/coordinator/log" --require authorised --table "$1" --format ndjson --quiet; } # TABLE
-runs_7() { rows head | jq -e '.version | tonumber >= 7 * 4294967296' >/dev/null || { sleep 1 && false; }; }
 kept_note() { # WHEN TEXT
     rm -rf saved
     ends 0 dsdn service download notes -o saved --at "$1"
@@ -39,29 +38,18 @@ print(hashlib.blake2b(service, key=bytes.fromhex(sys.argv[1]), digest_size=32).h
 END
 }
 
-echo "== before protocol 7.0.0"
+echo "== a deployment renews"
 mkdir notes
 echo '{}' >notes/package.json
-printf '%s\n' 'type: service' 'command: [node, server.js]' 'memory: 64M' 'probe_seconds: 10' >notes/dsdn.yaml
+printf '%s\n' 'type: service' 'command: [node, server.js]' 'memory: 64M' 'probe_seconds: 10' 'save_limit: 20' >notes/dsdn.yaml
 deploy v1
 url=$(<out)
 url=${url%/}
 says "720 hours at" err
-says "the network neither renews a service" err
-says "dsdn service renew --hourly" err
-set_note one
-status_holds '.node_limit == "0" and .data_limit == "0"' || fail "it renews: $(<out)"
-
-echo "== the next deployment renews"
-mapfile -d '' coordinator <"/proc/$(<"$dev/coordinator.pid")/cmdline"
-control kill coordinator
-"${coordinator[@]}" --upgrade >"$dev/coordinator.out" 2>>"$dev/coordinator.log" </dev/null &
-echo $! >"$dev/coordinator.pid"
-await runs_7 || fail "7.0.0 is not activated: $(rows head; tail -3 "$dev/coordinator.log")"
-echo 'save_limit: 20' >>notes/dsdn.yaml
-deploy v2
 says "the nodes cost 72.00000000 tokens in 30 days, and at most 180.00000000" err
 says "at most 180.00000000 tokens in 30 days for nodes, and 20.00000000 for saves" err
+set_note one
+deploy v2
 answers v2:one
 
 echo "== snapshots"

@@ -1,8 +1,8 @@
 #!/bin/bash
-# A network that begins with protocol version 1 moves to version 2 while it runs: three founders schedule it with `dsdn`, none of
+# A network that begins with protocol version 1 moves to the newest while it runs: three founders schedule it with `dsdn`, none of
 # them seeing another's key, and the coordinator publishes it.  Whoever reads the log from its beginning, or goes on from a
 # checkpoint of before, comes to the same root.
-# usage: test_upgrade.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-devnet and dsdn-replay
+# usage: test_upgrade.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-devnet, dsdn-replay and old_genesis
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
@@ -39,6 +39,7 @@ member() {
 
 # ---- a network of version 1 ----
 
+major=$(newest_major)
 dsdn-devnet --listen 127.0.0.1:0 --blocks demand --first-blocks 3 --token-file token >devnet.out 2>devnet.err &
 devnet=$!
 until_true grep -q '}' devnet.out
@@ -49,13 +50,12 @@ for name in first second third; do founders="$founders --founder $(dsdn key $nam
 init="dsdn-coordinator init --network test --key key --da $da --chain-id devnet-1 --token-file token.read"
 # shellcheck disable=SC2086
 {
-    refuses 6 UPGRADE_REQUIRED $init --protocol 1.0.1 -o other.json
+    refuses 6 UPGRADE_REQUIRED $init --protocol "$major.0.1" -o other.json
     refuses 1 "--protocol cannot be" $init --protocol 2 -o other.json
     refuses 1 "--founder cannot be" $init --founder 00 -o other.json
-    $init -o newest.json >out || fail "init"
-    dsdn-coordinator init --help >help
-    says "($(member version_major newest.json).0.0)" help # new networks begin with the version that the help names
-    $init --protocol 1.0.0 $founders -o genesis.json >out || fail "init at version 1"
+    $init $founders -o genesis.json >out || fail "init"
+    [ "$(member version_major genesis.json)" = "$major" ] || fail "a new network is not of the newest version: $(cat genesis.json)"
+    succeeds old_genesis 1 genesis.json
 }
 [ "$(member version_major genesis.json)$(member founder_m genesis.json)" = 12 ] || fail "genesis: $(cat genesis.json)"
 run="--genesis genesis.json --da $da --poll 20 --delay 20 --idle 200"
@@ -75,11 +75,9 @@ in_log() {
     [ "$(member events status)" = "$1" ]
 }
 
-dsdn-coordinator sample --genesis genesis.json --events 10 --per-bundle 10 -o bundle || fail "sample"
-until_true post 202 bundle
-until_true in_log 10
+until_true fetch -f "$http/ready" >ready
 
-# What only version 2 knows: an object with a chunk whose tree is over blocks.
+# What an outdated network does not take: an object with a chunk.
 key() {
     printf "%064d" "$1"
 }
@@ -89,15 +87,15 @@ cat >film.json <<END
  {"type": "ChunkDeclared", "payload": {"chunk": "$(key 2)", "object": "$(key 1)", "index": 0, "size": "5000",
   "leaf_size": 4096, "leaf_root": "$(key 3)", "ec": []}}]
 END
-dsdn sign film.json --genesis genesis.json --protocol 2.0.0 --key owner -o film || exit 1
-post 422 film || fail "version 2 of an event before its time: $(cat answer)"
+dsdn sign film.json --genesis genesis.json --protocol "$major.0.0" --key owner -o film || exit 1
+post 422 film || fail "a write before the upgrade: $(cat answer)"
 
 # ---- its founders move it ----
 
 curl -s -m "$patience" "$http/status" >status
 height=$(($(member head status) + 1000))
 cat >upgrade.json <<END
-{"type": "UpgradeScheduled", "payload": {"major": 2, "minor": 0, "patch": 0, "height": "$height", "migration": "$(key 0)",
+{"type": "UpgradeScheduled", "payload": {"major": $major, "minor": 0, "patch": 0, "height": "$height", "migration": "$(key 0)",
  "approvals": ["$(dsdn key third)"]}}
 END
 dsdn draft upgrade.json --genesis genesis.json --author "$(dsdn key first)" -o draft.json || fail "draft"
@@ -106,12 +104,12 @@ refuses 3 "AUTHORITY" dsdn approve draft.json --key second -o draft.json
 dsdn approve draft.json --key third -o draft.json || fail "approve"
 dsdn sign draft.json --key first -o bundle || fail "sign"
 post 202 bundle || fail "the schedule: $(cat answer)"
-until_true in_log 11 # some blocks later, but not a thousand
+until_true in_log 1 # some blocks later, but not a thousand
 dsdn-replay checkpoint create data/log --require authorised --at tip -q -o before.ckp >out || fail "a checkpoint of before"
 post 422 film || fail "the height was to come: $(cat answer)"
 produce 1000
 until_true post 202 film
-until_true in_log 13
+until_true in_log 3
 kill -TERM $pid
 wait $pid || fail "SIGTERM: exit $? ($(tail -3 log))"
 pid=
@@ -140,7 +138,7 @@ follow() {
 }
 until_true follow
 [ "$(member root json)" = "$root" ] || fail "a follower has another root: $(cat json)"
-dsdn-replay query data/log --require authorised --table head --format json 2>err | grep -q '"version": *"\?8589934592' || fail "the version in state: $(dsdn-replay query data/log --require authorised --table head --format json)"
+dsdn-replay query data/log --require authorised --table head --format json 2>err | grep -q '"version": *"\?'$((major << 32)) || fail "the version in state: $(dsdn-replay query data/log --require authorised --table head --format json)"
 
 # Roots that are declared after the move, for the last batch before it and the first behind it.
 story=$(realpath "$source_dir/replay-fixtures/upgrade-roots-declared")

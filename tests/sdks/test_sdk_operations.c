@@ -165,7 +165,7 @@ static int set_up(void **unused)
 {
     (void)unused;
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = 5});
+    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR});
     sdk_callbacks(&sdk, &rig.options);
     rig_become(BOB);
     sdk.client = rig.client;

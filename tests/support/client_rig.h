@@ -10,6 +10,7 @@
 #include "log/key_file.h"
 #include "statemachine/clock.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/newest.h"
 #include "tests/support/scratch.h"
 
 #define SECOND_MS UINT64_C(1000)
@@ -332,6 +333,14 @@ static inline void rig_become(int person)
     dsdn_close(rig.client);
     rig.options.key_file = key_file_of(person);
     succeeds(dsdn_open(&rig.options, &rig.client, no_error()));
+}
+
+/* For tests that count tokens or transactions: no write of this client will set a payer. */
+static inline void rig_turn_renewal_off(void)
+{
+    succeeds(dsdn_set_renewal(rig.client, false, no_error()));
+    rig.submitted_cnt = 0;
+    *rig.notices = 0;
 }
 
 /* Comes before the chain is opened. */

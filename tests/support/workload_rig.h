@@ -17,10 +17,6 @@
 #include "roles/matrix/queries.h"
 #include "roles/work/queries.h"
 
-#ifndef WORKLOAD_RIG_VERSION
-#define WORKLOAD_RIG_VERSION 5
-#endif
-
 enum { OPERATOR_0 = 10, WORK_MIN = 1000000, ROW_FEE = 10000, SERVED_MAX = 8 };
 #define SECOND_NS UINT64_C(1000000000)
 
@@ -205,7 +201,7 @@ static inline int set_up(void **unused)
     (void)unused;
     rig_begin();
     rent_open(&chain, (struct chain_options){
-                          .version = WORKLOAD_RIG_VERSION,
+                          .version = NEWEST_MAJOR,
                           .parameters = {{"clock_step_ms", NEVER_LATE}, {"storage_price", 0}}});
     chain.unchecked = true;
     for (int i = 0; i < NODES; i++) {

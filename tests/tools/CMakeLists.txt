@@ -64,7 +64,7 @@ if(NOT DSDN_SANITIZE)
   endforeach()
 endif()
 
-# For test_governance.sh: bin/next has these programs as a later release would build them, with protocol 4.1.0.
+# For test_governance.sh: bin/next has these programs as a later release would build them, with one more protocol version.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_library(next_release OBJECT next_release.c)
   target_link_libraries(next_release PRIVATE dsdn_build)

@@ -16,7 +16,7 @@ typedef int step(struct govern *g, const char *const *words, uint32_t cnt, struc
 static int run(step *work, const struct govern_options *o, const char *const *words, uint32_t cnt, struct dsdn_error *error)
 {
     struct govern g;
-    int rc = govern_open(&g, o, o->request ? AGENT_READS : AGENT_WRITES, error);
+    int rc = govern_open(&g, o, o->request ? AGENT_READS : AGENT_UPKEEP, error);
     return govern_close(&g, rc ? rc : work(&g, words, cnt, error));
 }
 

@@ -39,7 +39,7 @@ static int choose_home(struct govern *g, enum agent_use use, struct dsdn_error *
     if (rc || !o->network->genesis) return rc;
     if (!o->network->coordinator || !o->network->da)
         return dsdn_fail(error, DSDN_E_USAGE, "--genesis needs --da and --coordinator; without it, the network is that of `dsdn init`");
-    if (!o->key && use == AGENT_WRITES) return dsdn_fail(error, DSDN_E_USAGE, "--key is missing");
+    if (!o->key && use != AGENT_READS) return dsdn_fail(error, DSDN_E_USAGE, "--key is missing");
     if (!o->home) rc = dsdn_private_dir_make(o->network->data, error);
     if (!rc) rc = dsdn_private_dir_make(g->home, error);
     char unused[65];

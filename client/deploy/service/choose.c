@@ -300,7 +300,7 @@ static void tell_renewal(const struct market *m, const struct slot_plan *plan)
     const struct owned *s = m->service;
     const struct dsdn *a = s->client;
     uint64_t hourly = 0, most = 0;
-    if (!owned_can_renew(s) || owned_renewals(s).cnt) return;
+    if (owned_renewals(s).cnt) return;
     for (const struct slot_choice *c = plan->choices; c < plan->choices + plan->cnt; c++) {
         uint64_t price = c->hours ? c->candidate.offer.price : c->candidate.price;
         hourly += price;
@@ -366,10 +366,10 @@ static int confirm(const struct market *m, const struct slot_plan *plan, uint64_
                    struct dsdn_error *error)
 {
     const struct owned *s = m->service;
-    uint64_t data = owned_data_need(s, 1);
+    uint64_t data = owned_data_need(s);
     uint64_t fees = dsdn_row_price(owned_state(s), 2 * plan->cnt + 2) + SPARE_COMMITS * s->commit_fee +
                     client_fee_bound(s->client, dsdn_EVENT_order_posted, PAYLOAD_LEN, 2ull * plan->cnt);
-    if (owned_can_renew(s)) fees += client_fee_bound(s->client, dsdn_EVENT_renewal_set, RENEWAL_LEN, m->wish.nodes);
+    fees += client_fee_bound(s->client, dsdn_EVENT_renewal_set, RENEWAL_LEN, m->wish.nodes);
     const uint64_t reads = client_layer_reads_price(s->client, &s->layer_reads);
     const struct dsdn_price price = {.amount = plan->cost + data + reads + fees, .balance = balance};
     if (plan->cost && price.amount > balance)
@@ -379,18 +379,11 @@ static int confirm(const struct market *m, const struct slot_plan *plan, uint64_
             s->name, OWNED_TOKENS(price.amount), OWNED_TOKENS(balance));
     tell_plan(m, plan);
     if (!plan->cost) return DSDN_OK;
-    if (owned_can_renew(s))
-        agent_info(
-            s->client,
-            TR(s->client,
-               "this takes up to %s tokens, plus what the nodes draw for the saves and the rent of /data; `dsdn service stop` refunds the unused hours"),
-            OWNED_TOKENS(price.amount));
-    else
-        agent_info(
-            s->client,
-            TR(s->client,
-               "this takes up to %s tokens, of which %s are set aside for saving /data; `dsdn service stop` returns what is unused"),
-            OWNED_TOKENS(price.amount), OWNED_TOKENS(data));
+    agent_info(
+        s->client,
+        TR(s->client,
+           "this takes up to %s tokens, plus what the nodes draw for the saves and the rent of /data; `dsdn service stop` refunds the unused hours"),
+        OWNED_TOKENS(price.amount));
     return agent_confirm(s->client, &price, error);
 }
 

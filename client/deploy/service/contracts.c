@@ -74,7 +74,7 @@ static void list_places(struct owned *s, const struct slot_plan *plan)
         memcpy(listing->places[listing->place_cnt].node, longest->node, 32);
         memcpy(listing->places[listing->place_cnt++].contract, longest->contract, 32);
     }
-    if (owned_can_renew(s)) list_holders(s, &before, listing);
+    list_holders(s, &before, listing);
 }
 
 static int order(struct owned *s, void *argument, struct dsdn_error *error)

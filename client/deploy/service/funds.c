@@ -1,5 +1,5 @@
 /* funds.c: the tokens of the space that holds /data.  The nodes have its key, so it gets little at a time: it
- * draws from the owner's account within a limit, or before protocol 7.0.0 gets transfers. */
+ * draws from the owner's account within a limit. */
 #include "client/deploy/service/owned.h"
 
 #include "client/light.h"
@@ -17,7 +17,6 @@
 enum {
     DAY_S = 86400,
     LEAST_COMMITS = 32,
-    BALANCE_SHARE = 10,     /* a transfer takes at most this part of the owner's balance */
     LARGE_SAVE_COMMITS = 4, /* what an honest node may spend on a save */
     STOPPED_DAYS = 60,
     LIMIT_DAYS = 30,
@@ -110,23 +109,16 @@ uint64_t owned_wanted_limit(const struct owned *s, bool runs)
     return !runs ? 1 : s->version.save_limit ? s->version.save_limit : MAX(month + month / 4, LEAST_LIMIT);
 }
 
-/* A space that draws needs only the gas for that. */
-uint64_t owned_data_need(const struct owned *s, uint32_t days)
+uint64_t owned_data_need(const struct owned *s)
 {
-    uint64_t own = dsdn_chain_spendable(owned_state(s), s->client->key.public_key, agent_now(s->client)),
-             balance = owned_data_balance(s);
-    if (owned_can_renew(s)) return balance < s->commit_fee ? LEAST_COMMITS / 2 * s->commit_fee : 0;
-    uint64_t target =
-        MAX(LEAST_COMMITS * s->commit_fee,
-            MIN(days * owned_busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS), own / BALANCE_SHARE));
-    return balance < target - target / 4 ? target - balance : 0;
+    return owned_data_balance(s) < s->commit_fee ? LEAST_COMMITS / 2 * s->commit_fee : 0;
 }
 
-static int transfer(struct owned *s, uint32_t days, struct dsdn_error *error)
+static int transfer(struct owned *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
     struct owned_note note;
-    uint64_t units = owned_data_need(s, days), now_ms = agent_now(a);
+    uint64_t units = owned_data_need(s), now_ms = agent_now(a);
     uint64_t most_per_day =
         LARGE_SAVE_COMMITS * owned_busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS) + 1;
     (void)owned_read_note(s, &note);
@@ -140,26 +132,21 @@ static int transfer(struct owned *s, uint32_t days, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error)
+int owned_fund_data(struct owned *s, struct dsdn_error *error)
 {
     int rc = agent_begin_light(s->client, AGENT_WRITES, error);
     if (rc) return rc;
-    if (owned_can_renew(s)) rc = owned_set_data_limit(s, owned_wanted_limit(s, true), NULL, error);
-    return agent_end_light(s->client, rc ? rc : transfer(s, days, error), error);
+    rc = owned_set_data_limit(s, owned_wanted_limit(s, true), NULL, error);
+    return agent_end_light(s->client, rc ? rc : transfer(s, error), error);
 }
 
 /* There is a limit, because a node could store other data with the key, and withdraw the rent for that. */
-static int pay_rent(struct owned *s, struct dsdn_error *error)
+static int pay_ahead(struct owned *s, struct dsdn_error *error)
 {
     struct owned_note note;
     uint64_t now_ms = agent_now(s->client);
-    if (owned_can_renew(s) && owned_has_data(s) && !owned_data_limit(s)) {
-        int rc = owned_set_data_limit(s, owned_wanted_limit(s, s->listed.place_cnt), NULL, error);
-        if (rc) return rc;
-    }
-    if (owned_data_limit(s)) return DSDN_OK;
     (void)owned_read_note(s, &note);
-    if (!owned_has_data(s) || !client_rent_is_due(s->client, s->data_key.public_key, STOPPED_DAYS) ||
+    if (!client_rent_is_due(s->client, s->data_key.public_key, STOPPED_DAYS) ||
         (s->unattended && now_ms < note.funded_ms))
         return DSDN_OK;
     note.funded_ms = now_ms + DSDN_DAY_MS;
@@ -171,8 +158,13 @@ static int pay_rent(struct owned *s, struct dsdn_error *error)
 
 int owned_pay_data_rent(struct owned *s, struct dsdn_error *error)
 {
-    int rc = agent_begin_light(s->client, AGENT_WRITES, error);
-    return rc ? rc : agent_end_light(s->client, pay_rent(s, error), error);
+    int rc = agent_begin_light(s->client, AGENT_UPKEEP, error);
+    if (rc) return rc;
+    if (owned_has_data(s) && !owned_data_limit(s))
+        rc = agent_is_outdated(s->client)
+                 ? pay_ahead(s, error)
+                 : owned_set_data_limit(s, owned_wanted_limit(s, s->listed.place_cnt), NULL, error);
+    return agent_end_light(s->client, rc, error);
 }
 
 /* ---- taking back: the client signs with the key of the space ---- */

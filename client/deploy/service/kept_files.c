@@ -236,7 +236,7 @@ static int discard_and_restart(struct owned *s, const struct word_list *paths, s
     int rc = owned_check_layers(s, error);
     if (!rc) rc = owned_read_secrets(s, error);
     if (!rc && !s->options.force) rc = owned_check_stop(s, error); /* a refusal must leave no marks */
-    if (!rc) rc = owned_fund_data(s, 1, error);
+    if (!rc) rc = owned_fund_data(s, error);
     if (!rc) rc = mark_discarded(s, paths, error);
     return rc ? rc : owned_while_stopped(s, do_nothing, NULL, error);
 }

@@ -139,8 +139,6 @@ int owned_cancel_unlisted(struct owned *s, struct dsdn_error *error);
 
 /* ---- renewals.c; all but the last work within a call ---- */
 
-/* The network has protocol 7.0.0.  Otherwise the owner's commands renew contracts and fund /data. */
-bool owned_can_renew(const struct owned *s);
 void owned_order(const struct owned *s, uint8_t order[32]);
 /* The highest price at which a slot of today's price is renewed, and the limit for 30 days of it. */
 uint64_t owned_renewal_price(const struct owned *s, uint64_t price);
@@ -197,13 +195,14 @@ uint64_t owned_data_balance(const struct owned *s);
 uint64_t owned_data_end(const struct owned *s);
 /* For a day in which /data changes all the time, with deposits. */
 uint64_t owned_busy_day_fees(const struct owned *s);
-/* What is to be transferred for so many such days. */
-uint64_t owned_data_need(const struct owned *s, uint32_t days);
+/* What is to be transferred: a space that draws needs only the gas for that. */
+uint64_t owned_data_need(const struct owned *s);
 /* The limit that it should have while the service runs, or while it does not. */
 uint64_t owned_wanted_limit(const struct owned *s, bool runs);
 /* The least with which a service can keep its data, and save a few times a day. */
 uint64_t owned_least_limit(const struct owned *s);
-int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error);
+int owned_fund_data(struct owned *s, struct dsdn_error *error);
+/* owned_pay_data_rent has the rent renew from our account.  On an outdated network it pays ahead instead. */
 int owned_pay_data_rent(struct owned *s, struct dsdn_error *error);
 /* owned_tell_data_funds says what the key of /data holds. */
 void owned_tell_data_funds(struct owned *s);

@@ -31,7 +31,7 @@ static const struct dsdn_row_lease *lease_of(const struct owned *s)
 void owned_find_key(struct owned *s)
 {
     uint32_t present = 0;
-    for (s->key_cnt = 0; owned_can_renew(s); s->key_cnt++) {
+    for (s->key_cnt = 0;; s->key_cnt++) {
         owned_use_key(s, s->key_cnt);
         const struct dsdn_row_lease *lease = lease_of(s);
         if (!lease) break;

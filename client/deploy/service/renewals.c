@@ -8,7 +8,6 @@
 #include "roles/amount.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
-#include "roles/rules.h"
 #include "roles/work/queries.h"
 
 #include <assert.h>
@@ -32,11 +31,6 @@ struct changes {
     uint8_t contracts[SERVICE_NODES_MAX][32];
     uint32_t cnt;
 };
-
-bool owned_can_renew(const struct owned *s)
-{
-    return dsdn_state_rule(owned_state(s), contracts_can_renew);
-}
 
 void owned_order(const struct owned *s, uint8_t order[32])
 {
@@ -251,7 +245,6 @@ static void tell_limits(const struct owned *s)
 {
     const struct dsdn *a = s->client;
     const struct owned_renewals renewals = owned_renewals(s);
-    if (!owned_can_renew(s)) return;
     if (!renewals.cnt || !owned_data_limit(s))
         agent_warn(a, TR(a, "warning: %s does not renew from your account; run `dsdn service renew %s`"),
                    s->name, s->name);

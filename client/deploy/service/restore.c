@@ -366,7 +366,7 @@ static int undo(struct owned *s, const struct restoring *failed, const struct co
 static int restore_in_place(struct owned *s, struct restoring *r, struct dsdn_error *error)
 {
     const struct code before = deployed_code(s);
-    int rc = owned_fund_data(s, 1, error);
+    int rc = owned_fund_data(s, error);
     if (!rc) rc = owned_while_stopped(s, replace_pair, r, error);
     if (!rc || !r->is_replaced) return rc;
     if (rc == DSDN_E_INCOMPLETE) return undo(s, r, &before, error);

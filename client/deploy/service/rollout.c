@@ -291,7 +291,7 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
     const bool changes_variables = has_new_variables(s, change);
     owned_remember(s, s->listed.place_cnt > 0);
     owned_remember_generation(s, 0);
-    if ((rc = owned_fund_data(s, 1, error))) return rc;
+    if ((rc = owned_fund_data(s, error))) return rc;
     rc = start_with_enough_memory(s, plan, change, &why);
     if (rc && *s->conflicts && change == OWNED_VERSION) rc = settle_conflicts(s, plan, &why);
     s->has_come_up &= change == OWNED_VERSION;

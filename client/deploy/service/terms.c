@@ -27,10 +27,6 @@ int owned_fit_max_cost(struct owned *s, uint64_t price, struct dsdn_error *error
                    least = v->save_limit ? wanted : MIN(wanted, owned_least_limit(s)),
                    saves = dsdn_capped_mul(least, SAVE_LIMITS),
                    needed = dsdn_capped_add(dsdn_capped_add(files, slots), saves);
-    if (!owned_can_renew(s))
-        return dsdn_fail(
-            error, DSDN_E_INCOMPLETE,
-            "before protocol 7.0.0, the network cannot hold a service to `max_cost`; nothing was paid");
     if (needed > most)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,

@@ -11,7 +11,7 @@
 #include <sys/param.h>
 
 enum {
-    BUSY_DAYS = 7,    /* that a service which uses its tokens up gets at once */
+    BUSY_DAYS = 7,    /* a service whose tokens last for fewer is funded first */
     QUIET_WINDOWS = 2 /* of a contract, for which another machine may be in the middle of a change */
 };
 
@@ -31,7 +31,7 @@ bool services_exists(struct dsdn *client, const struct deploy_options *options)
 struct condition {
     bool serves, is_unsaved, is_busy, is_changing;
     bool has_contracts, has_data, has_lease;
-    bool lacks_renewals; /* the network has them, but the service was deployed before that */
+    bool lacks_renewals; /* it was deployed before the network had them */
     uint64_t now_ms;
     uint8_t active[32];  /* zero: no node is */
     uint64_t generation; /* that runs there */
@@ -45,7 +45,7 @@ static void judge(const struct owned *s, const struct service_status *active, st
     *c = (struct condition){
         .has_contracts = cnt || owned_renewals(s).cnt,
         .has_data = owned_has_data(s),
-        .lacks_renewals = owned_can_renew(s) && dsdn_zero32(s->listed.order),
+        .lacks_renewals = dsdn_zero32(s->listed.order),
         .now_ms = agent_now(s->client)};
     c->has_lease = dsdn_rent_lease(owned_state(s), s->data_key.public_key, c->now_ms, &lease) &&
                    lease.left > lease.spare;
@@ -127,14 +127,14 @@ static int renew_running(struct owned *s, const struct condition *c, struct dsdn
     struct owned_note note;
     struct slot_plan plan;
     int rc = s->version.manifest_len ? owned_prepare(s, error) : owned_check_layers(s, error);
-    if (!rc && c->is_busy) rc = owned_fund_data(s, BUSY_DAYS, error);
+    if (!rc && c->is_busy) rc = owned_fund_data(s, error);
     if (!rc) rc = owned_choose(s, &plan, error);
     if (rc) return rc;
     bool is_known =
         s->unattended && c->serves && owned_read_note(s, &note) && note.generation == s->generation;
     if (changes_nothing(s, &plan) && ((is_known && !c->lacks_renewals) || c->is_changing)) {
         rc = c->is_changing ? DSDN_OK : owned_cancel_unlisted(s, error);
-        if (!rc) rc = owned_fund_data(s, 1, error);
+        if (!rc) rc = owned_fund_data(s, error);
     } else {
         rc = avoid_loss(s, c, &plan, refusal, error);
         if (!rc) rc = owned_roll_out(s, &plan, OWNED_PLACES, error);
@@ -188,8 +188,8 @@ static int change_key(struct owned *s, uint64_t now_ms, struct dsdn_error *refus
     return rc;
 }
 
-int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
-                   struct dsdn_error *error)
+static int renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
+                 struct dsdn_error *error)
 {
     struct dsdn_error refusal = DSDN_ERROR_INIT;
     struct condition c = {0};
@@ -215,6 +215,30 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
     else
         rc = client_fail(error, &refusal);
     return owned_close(&s, rc);
+}
+
+/* An outdated network takes no contracts, but /data must outlast the wait for its upgrade. */
+static int renew_only_data(struct dsdn *client, const struct deploy_options *options, bool unattended,
+                           struct dsdn_error *error)
+{
+    struct owned s;
+    int rc = owned_open(&s, client, options, false, error);
+    s.unattended = unattended;
+    if (rc || (rc = agent_begin_light(client, AGENT_UPKEEP, error))) return owned_close(&s, rc);
+    if (!unattended && !owned_has_data(&s)) rc = owned_check_deployed(&s, error);
+    if (!rc && (s.deployed || !unattended)) rc = owned_pay_data_rent(&s, error);
+    if (!rc && s.listed.place_cnt) rc = agent_require_full(client, error);
+    return owned_close(&s, agent_end_light(client, rc, error));
+}
+
+int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
+                   struct dsdn_error *error)
+{
+    int rc = agent_begin_light(client, AGENT_READS, error);
+    if (rc) return rc;
+    const bool is_outdated = agent_is_outdated(client);
+    rc = agent_end_light(client, DSDN_OK, error);
+    return rc ? rc : (is_outdated ? renew_only_data : renew)(client, options, unattended, error);
 }
 
 /* ---- starting and stopping ---- */
@@ -272,7 +296,7 @@ static int prepare_stop(struct owned *s, const struct condition *c, bool forced,
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     if ((!forced || c->serves) && owned_check_stop(s, &why)) return client_fail(error, &why);
-    if (c->is_busy || c->is_unsaved) (void)owned_fund_data(s, 0, &why); /* for the last save */
+    if (c->is_busy || c->is_unsaved) (void)owned_fund_data(s, &why); /* for the last save */
     int rc = c->serves && !forced ? owned_save(s, &why) : DSDN_OK;
     if (rc != DSDN_E_IO) return rc ? client_fail(error, &why) : DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,

@@ -1,7 +1,7 @@
 """Scenario 5: blocks of 6 s, the parameters of a main network, and the gateway's defaults."""
 import time
 
-from rig import MIB, OLD_NODES, Gateway, Network, check, check_same, content, disk_bytes, in_parallel, main, wait_for
+from rig import MIB, Gateway, Network, check, check_same, content, disk_bytes, in_parallel, main, wait_for
 
 FILES, SPOOL_MIB = 10000, 64
 
@@ -52,8 +52,7 @@ def outage(network, gateway):
 
 
 def slow_blocks():
-    network = Network(DSDN_CHAIN_ID='celestia', DSDN_BLOCK_MS='6000', DSDN_IDLE_MS='60000', DSDN_PARAMETERS='',
-                      DSDN_PROTOCOL='' if OLD_NODES else '3.0.0')
+    network = Network(DSDN_CHAIN_ID='celestia', DSDN_BLOCK_MS='6000', DSDN_IDLE_MS='60000', DSDN_PARAMETERS='')
     wait_for('the new nodes to get their ring positions', lambda: network.nodes_on_ring() == 4)
     gateway = Gateway(network)
     print(small_files(network, gateway), flush=True)
