@@ -10,6 +10,7 @@
 #include "services/host/faucet_work.h"
 #include "services/host/payer.h"
 #include "statemachine/clock.h"
+#include "statemachine/nonces.h"
 #include "views/tokens.h"
 
 #include <stdarg.h>
@@ -18,7 +19,7 @@
 
 enum {
     COOLDOWN_DEFAULT_S = 86400,
-    PENDING_MAX = 64,       /* the window of nonces, so pending payments stay valid in any order */
+    PENDING_MAX = DSDN_NONCE_WINDOW, /* so pending payments stay valid in any order */
     CHALLENGE_MS = 3600000, /* a challenge lasts this long, or for the cooldown if that is shorter */
     PAUSE_MIN_MS = 1000,
     PAUSE_MAX_MS = 3600000,
@@ -101,13 +102,12 @@ static struct pending find_pending(const struct coordinator *c, const uint8_t *a
 {
     const struct dsdn_state *s = host_state(&c->host);
     const uint8_t *key = c->faucet.key.public_key;
-    uint32_t row = dsdn_sys_nonce_find(s, key);
-    const struct dsdn_sys_row_nonce used = row == DSDN_NO_ROW ? (struct dsdn_sys_row_nonce){.highest = 0} : *dsdn_sys_nonce_at(s, row);
+    const struct dsdn_nonces used = dsdn_nonces_of(s, key);
     uint64_t fees = fees_max(c);
     struct pending p = {.cnt = 0};
     for (uint64_t nonce = dsdn_capped_sub(used.highest, PENDING_MAX - 1); nonce <= used.highest + PENDING_MAX; nonce++) {
         struct dsdn_view bundle;
-        if (nonce <= used.highest && used.window >> (used.highest - nonce) & 1) continue;
+        if (dsdn_nonce_is_spent(used, nonce)) continue;
         /* At time 0 nothing has expired: the time of a batch can be behind the clock. */
         if (dsdn_pool_find(c->pool, key, nonce, 0, &bundle))
             add_pending(bundle, address, fees, &p);

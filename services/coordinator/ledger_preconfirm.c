@@ -2,8 +2,8 @@
 
 #include "services/coordinator/ledger.h"
 #include "sinks/publish/pool_ledger.h"
-#include "statemachine/engine/nonces.h"
 #include "statemachine/final.h"
+#include "statemachine/nonces.h"
 
 #include <inttypes.h>
 #include <unistd.h>

@@ -7,7 +7,7 @@
 #define DSDN_SERVICES_COORDINATOR_OUTCOME_ROWS_H
 
 #include "log/source.h"
-#include "statemachine/engine/nonces.h"
+#include "statemachine/nonces.h"
 
 struct outcome_row {
     uint8_t key[32];

@@ -140,15 +140,15 @@ void read_debt_end_payment(struct read_debt *d, int64_t bytes, bool failed)
 
 enum { JUMP = 40, BLOCK = 16, SPACE_JUMP = 4096, DEPTH_MAX = 48 /* below the highest */ };
 
-uint64_t read_nonces_take(struct read_nonces *n, uint64_t highest, uint64_t window, bool of_space,
-                          uint64_t now_ms)
+uint64_t read_nonces_take(struct read_nonces *n, struct dsdn_nonces used, bool of_space, uint64_t now_ms)
 {
+    const uint64_t highest = used.highest;
     uint64_t block = of_space ? DEPTH_MAX : BLOCK;
     if (n->top > highest && now_ms < n->begun_ms + READ_PAYMENT_VALID_MS)
         return of_space || n->used >= block ? 0 : n->top - n->used++;
     while (n->top && n->top <= highest && n->used < block) {
         uint64_t nonce = n->top - n->used++, depth = highest - nonce;
-        if (depth < DEPTH_MAX && !(window >> depth & 1)) return nonce;
+        if (depth < DEPTH_MAX && !dsdn_nonce_is_spent(used, nonce)) return nonce;
     }
     *n = (struct read_nonces){.top = of_space ? (highest / SPACE_JUMP + 2) * SPACE_JUMP : highest + JUMP,
                               .used = 1,

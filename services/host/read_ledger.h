@@ -5,6 +5,7 @@
 #define DSDN_SERVICES_HOST_READ_LEDGER_H
 
 #include "log/source.h"
+#include "statemachine/nonces.h"
 
 /* Amounts are bytes. */
 struct read_debt {
@@ -49,8 +50,7 @@ void read_debt_end_payment(struct read_debt *d, int64_t bytes, bool failed);
 
 /* read_nonces_take returns a nonce that the key's writers will not choose, or 0 if a payment has to be
  * applied first.  `highest` and `window` are from the key's row in the table `nonce`. */
-uint64_t read_nonces_take(struct read_nonces *n, uint64_t highest, uint64_t window, bool of_space,
-                          uint64_t now_ms);
+uint64_t read_nonces_take(struct read_nonces *n, struct dsdn_nonces used, bool of_space, uint64_t now_ms);
 
 enum { READ_PAYMENT_VALID_MS = 300000 };
 

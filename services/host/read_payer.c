@@ -12,6 +12,7 @@
 #include "services/host/read_ledger.h"
 #include "services/host/tracker.h"
 #include "sinks/transfer/credit.h"
+#include "statemachine/nonces.h"
 #include "views/tokens.h"
 
 #include <limits.h>
@@ -262,10 +263,8 @@ static int submit(struct read_payer *p, struct payment *m, struct dsdn_error *er
 
 static uint64_t take_nonce(const struct read_payer *p, struct read_ledger *l)
 {
-    uint32_t row = dsdn_sys_nonce_find(state_of(p), p->options.payer.key->public_key);
-    const struct dsdn_sys_row_nonce none = {.highest = 0},
-                                    *used = row == DSDN_NO_ROW ? &none : dsdn_sys_nonce_at(state_of(p), row);
-    return read_nonces_take(&l->totals.nonces, used->highest, used->window, p->options.is_space, l->now_ms);
+    const struct dsdn_nonces used = dsdn_nonces_of(state_of(p), p->options.payer.key->public_key);
+    return read_nonces_take(&l->totals.nonces, used, p->options.is_space, l->now_ms);
 }
 
 /* Records the beginning of a new payment, or the end of another. */

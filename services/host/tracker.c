@@ -5,6 +5,7 @@
 #include "roles/tables.h"
 #include "services/host/light.h"
 #include "services/host/rejections.h"
+#include "statemachine/nonces.h"
 #include "statemachine/system.h"
 #include "views/reasons.h"
 
@@ -14,8 +15,7 @@
 enum {
     RETRY_MS = 1000,
     FIRST_RESUBMIT_MS = 10000, /* a coordinator may accept a bundle and then fail, or be cut off from its committee */
-    RESUBMIT_MS = 30000,       /* after a second acceptance it is more likely that the log stands still */
-    NONCE_WINDOW = 64
+    RESUBMIT_MS = 30000        /* after a second acceptance it is more likely that the log stands still */
 };
 
 struct tracked {
@@ -173,10 +173,7 @@ void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch)
 
 bool tracker_nonce_spent(const struct dsdn_state *state, const struct dsdn_bundle *b)
 {
-    uint32_t row = dsdn_sys_nonce_find(state, b->author);
-    if (row == DSDN_NO_ROW) return false;
-    const struct dsdn_sys_row_nonce *n = dsdn_sys_nonce_at(state, row);
-    return b->nonce <= n->highest && (n->highest - b->nonce >= NONCE_WINDOW || (n->window >> (n->highest - b->nonce) & 1));
+    return dsdn_nonce_is_spent(dsdn_nonces_of(state, b->author), b->nonce);
 }
 
 /* ---- sending ---- */

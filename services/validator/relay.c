@@ -6,14 +6,13 @@
 #include "sinks/publish/direct_blob.h"
 #include "statemachine/direct.h"
 #include "statemachine/gas.h"
+#include "statemachine/nonces.h"
 
 #include <stdlib.h>
 
 enum {
     OFFER_AGAIN_MS = 20000,
     VALID_MAX_MS = 4 * 3600000, /* a node's transactions are valid for 160 minutes at most */
-    NONCE_WINDOW = 64,          /* how far below and above the highest nonce the log accepts one */
-    NONCE_REACH = 65536,
     FREE_STEPS = 32,            /* units of the free allowance that can be saved up (docs/rules/README.md) */
     BYTES_MAX = 64 << 20        /* of the queue; beyond it only single units are taken */
 };
@@ -68,12 +67,6 @@ static struct dsdn_sys_row_nonce nonce_of(const struct dsdn_state *s, const uint
     return row == DSDN_NO_ROW ? (struct dsdn_sys_row_nonce){.highest = 0} : *dsdn_sys_nonce_at(s, row);
 }
 
-/* Duties can arrive out of order, and after a gap: a challenge has a nonce of its own, and is not relayed. */
-static bool is_used(const struct dsdn_sys_row_nonce *n, uint64_t nonce)
-{
-    return nonce <= n->highest && (n->highest - nonce >= NONCE_WINDOW || n->window >> (n->highest - nonce) & 1);
-}
-
 /* The forced copy of a validator's report also has an offer (sinks/validator/outbox.h). */
 static bool has_only_duties(const struct dsdn_state *s, const struct dsdn_bundle *b)
 {
@@ -94,7 +87,9 @@ static int check_free(const struct dsdn_state *s, const struct dsdn_bundle *b, u
     uint64_t step_ms = (uint64_t)DSDN_SETTING(s, direct_free_ms), used_ms = nonce.free_ms > time_ms ? nonce.free_ms - time_ms : 0;
     if (!dsdn_system_answers(s, b->author)) return dsdn_fail(why, DSDN_E_AGAIN, "the author has no free forced inclusion");
     if (!has_only_duties(s, b)) return dsdn_fail(why, DSDN_E_AUTHORITY, "only duties are relayed");
-    if (!b->nonce || is_used(&nonce, b->nonce) || (b->nonce > nonce.highest && b->nonce - nonce.highest > NONCE_REACH))
+    /* Duties can arrive out of order, and after a gap: a challenge has a nonce of its own, and is not relayed. */
+    const struct dsdn_nonces used = dsdn_nonces_of(s, b->author);
+    if (!b->nonce || dsdn_nonce_is_spent(used, b->nonce) || dsdn_nonce_is_far(used, b->nonce))
         return dsdn_fail(why, b->nonce > nonce.highest ? DSDN_E_AGAIN : DSDN_E_AUTHORITY, "the author's next nonce is %llu",
                          (unsigned long long)nonce.highest + 1);
     if (b->valid_until <= time_ms + RELAY_WAIT_MS || b->valid_until > time_ms + VALID_MAX_MS)
@@ -184,8 +179,7 @@ void relay_turn(struct relay *r, const struct dsdn_state *s, uint64_t now_ms)
 {
     for (struct relayed **link = &r->queue; *link;) {
         struct relayed *t = *link;
-        struct dsdn_sys_row_nonce nonce = nonce_of(s, t->expense.author);
-        if (is_used(&nonce, t->nonce) || dsdn_head(s)->time_ms > t->valid_until) {
+        if (dsdn_nonce_is_spent(dsdn_nonces_of(s, t->expense.author), t->nonce) || dsdn_head(s)->time_ms > t->valid_until) {
             forget(r, link);
             continue;
         }

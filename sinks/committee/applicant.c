@@ -1,6 +1,7 @@
 #include "sinks/committee/applicant.h"
 
 #include "log/hash.h"
+#include "roles/amount.h"
 #include "roles/authority/receipts.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
@@ -18,6 +19,7 @@
 #include "sinks/publish/direct_blob.h"
 #include "sinks/publish/registration.h"
 #include "statemachine/clock.h"
+#include "statemachine/nonces.h"
 
 #include <stdlib.h>
 
@@ -120,20 +122,17 @@ static int put_blob(struct dsdn_applicant *c, struct dsdn_error *error)
 /* A word stays the same while others use later nonces, until its own is used or half way out of the window. */
 static uint64_t reserved_nonce(struct dsdn_applicant *c, const struct dsdn_state *s)
 {
-    enum { BEHIND_MAX = 32 };
-    uint32_t row = dsdn_sys_nonce_find(s, c->options.key->public_key);
-    const struct dsdn_sys_row_nonce *n = row == DSDN_NO_ROW ? NULL : dsdn_sys_nonce_at(s, row);
-    bool spent = n && c->reserved <= n->highest && (n->highest - c->reserved >= BEHIND_MAX || n->window >> (n->highest - c->reserved) & 1);
+    const struct dsdn_nonces n = dsdn_nonces_of(s, c->options.key->public_key);
+    const bool spent = dsdn_nonce_is_spent(n, c->reserved) || dsdn_capped_sub(n.highest, c->reserved) >= DSDN_NONCE_WINDOW / 2;
     if (!c->reserved || spent)
-        c->reserved = c->options.nonce ? c->options.nonce(c->options.self) : (n ? n->highest : 0) + 1 + c->options.nonces_left;
+        c->reserved = c->options.nonce ? c->options.nonce(c->options.self) : n.highest + 1 + c->options.nonces_left;
     return c->reserved;
 }
 
 static uint64_t next_nonce(struct dsdn_applicant *c, const struct dsdn_state *s)
 {
     if (c->options.nonce || c->options.nonces_left) return reserved_nonce(c, s);
-    uint32_t row = dsdn_sys_nonce_find(s, c->options.key->public_key);
-    return row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
+    return dsdn_nonces_of(s, c->options.key->public_key).highest + 1;
 }
 
 static int begin_word(struct dsdn_applicant *c, const struct dsdn_state *s, struct dsdn_error *error)

@@ -5,11 +5,11 @@
 #include "sinks/node/private.h"
 
 #include "roles/dsdn.h"
+#include "statemachine/nonces.h"
 
 #include <stdlib.h>
 
 enum {
-    NONCE_WINDOW = 64,      /* a nonce this far below the highest is stale (docs/rules/README.md) */
     VALID_MS = 160 * 60000, /* longer than the sequencer can delay forced inclusion */
     /* While a challenge is pending, the node makes one transaction in this time.  Otherwise the sequencer could give it so much to
      * submit that the challenge's nonce becomes stale within the two hours for which it can delay forced inclusion. */
@@ -18,10 +18,7 @@ enum {
 
 bool node_nonce_used(const struct dsdn_node *n, const struct dsdn_state *s, uint64_t nonce)
 {
-    uint32_t row = dsdn_sys_nonce_find(s, n->options.key->public_key);
-    if (row == DSDN_NO_ROW) return false;
-    const struct dsdn_sys_row_nonce *r = dsdn_sys_nonce_at(s, row);
-    return r->highest >= nonce && (r->highest - nonce >= NONCE_WINDOW || r->window >> (r->highest - nonce) & 1);
+    return dsdn_nonce_is_spent(dsdn_nonces_of(s, n->options.key->public_key), nonce);
 }
 
 static bool is_challenge(const struct errand *e, enum step step)

@@ -4,8 +4,8 @@
 #include "sinks/publish/pool_ledger.h"
 #include "statemachine/engine/choose.h"
 #include "statemachine/engine/meter.h"
-#include "statemachine/engine/nonces.h"
 #include "statemachine/engine/pause.h"
+#include "statemachine/nonces.h"
 #include "statemachine/rules.h"
 
 #include <assert.h>

@@ -2,8 +2,8 @@
 #include "sinks/publish/open_batch_private.h"
 
 #include "sinks/publish/pool_ledger.h"
-#include "statemachine/engine/nonces.h"
 #include "statemachine/engine/pause.h"
+#include "statemachine/nonces.h"
 
 #include <inttypes.h>
 

@@ -5,12 +5,11 @@
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/clock.h"
 #include "statemachine/engine/pause.h"
+#include "statemachine/nonces.h"
 #include "statemachine/prepare.h"
 
 #include <stdlib.h>
 
-#define NONCE_AHEAD    65536u
-#define NONCE_WINDOW   64u
 #define JOURNAL_SMALL  ((uint64_t)1 << 20)
 #define LEDGER_JOURNAL_SMALL ((uint64_t)8 << 20) /* its pool empties within seconds */
 #define REWRITE_PIECE  ((size_t)1 << 20)
@@ -148,12 +147,9 @@ static bool is_barred(const struct dsdn_pool *pool, const uint8_t id[32], struct
 /* Where a nonce stands after a state, valid_until aside (docs/rules/README.md, A bundle). */
 enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce)
 {
-    uint32_t row = dsdn_sys_nonce_find(s, author);
-    struct dsdn_sys_row_nonce n = {.highest = 0};
-    if (row != DSDN_NO_ROW) n = *dsdn_sys_nonce_at(s, row);
-    if (nonce > n.highest) return nonce - n.highest > NONCE_AHEAD ? DSDN_POOL_NONCE_FAR : DSDN_POOL_ACCEPTED;
-    uint64_t behind = n.highest - nonce;
-    return behind >= NONCE_WINDOW || (n.window >> behind & 1) ? DSDN_POOL_NONCE_USED : DSDN_POOL_ACCEPTED;
+    const struct dsdn_nonces n = dsdn_nonces_of(s, author);
+    if (dsdn_nonce_is_far(n, nonce)) return DSDN_POOL_NONCE_FAR;
+    return dsdn_nonce_is_spent(n, nonce) ? DSDN_POOL_NONCE_USED : DSDN_POOL_ACCEPTED;
 }
 
 /* Its events would all be AUTHOR_UNKNOWN, and its nonce unused: who publishes it pays for nothing. */

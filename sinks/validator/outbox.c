@@ -3,6 +3,7 @@
 #include "roles/amount.h"
 #include "roles/gas/queries.h"
 #include "statemachine/direct.h"
+#include "statemachine/nonces.h"
 
 #include <stdlib.h>
 
@@ -14,8 +15,7 @@ enum {
     LAST_PAUSE_MS = 3600000,
     COPY_PAUSE_MS = 180000, /* each copy costs a fee on Celestia */
     PAUSES = 64,
-    NONCE_WINDOW = 64,
-    URGENT_TRIES = 2, /* so few that the sequencer cannot use them to push the nonce of a waiting copy out of that window */
+    URGENT_TRIES = 2, /* so few that the sequencer cannot use them to push the nonce of a waiting copy out of the window */
     FREE_STEPS = 32, /* of 16 KiB that can be saved up for free forced inclusion (docs/rules/README.md) */
     EVENTS_BYTES = 16384 - DSDN_DIRECT_PREFIX - DSDN_BUNDLE_LEN,
     FRAME_BYTES = 5 /* at most, for the type, version and length of such an event */
@@ -80,8 +80,7 @@ static struct dsdn_sys_row_nonce nonces_of(const struct dsdn_outbox *o)
 
 static bool is_used(const struct dsdn_outbox *o, uint64_t nonce)
 {
-    struct dsdn_sys_row_nonce n = nonces_of(o);
-    return nonce <= n.highest && (n.highest - nonce >= NONCE_WINDOW || n.window >> (n.highest - nonce) & 1);
+    return dsdn_nonce_is_spent(dsdn_nonces_of(o->view.state, o->key->public_key), nonce);
 }
 
 static uint64_t time_of(const struct dsdn_outbox *o)

@@ -4,10 +4,10 @@
 
 #include "statemachine/engine.h"
 #include "statemachine/engine/excerpt.h"
-#include "statemachine/engine/nonces.h"
 #include "statemachine/engine/pause.h"
 #include "statemachine/engine/print.h"
 #include "statemachine/movements.h"
+#include "statemachine/nonces.h"
 #include "statemachine/partial.h"
 
 /* The most rows that one deadline can add to a table. */

@@ -5,9 +5,6 @@
 
 #include <assert.h>
 
-#define AHEAD_MAX 65536u
-#define WINDOW    64u
-
 static struct dsdn_nonces nonces_at(const struct dsdn_state *s, uint32_t row)
 {
     if (row == DSDN_NO_ROW) return (struct dsdn_nonces){0, 0};
@@ -22,9 +19,9 @@ struct dsdn_nonces dsdn_nonces_of(const struct dsdn_state *s, const uint8_t auth
 
 static uint8_t judge(struct dsdn_nonces n, uint64_t nonce)
 {
-    if (nonce > n.highest) return nonce - n.highest > AHEAD_MAX ? DSDN_OUTCOME_LIMIT : DSDN_OUTCOME_OK;
+    if (nonce > n.highest) return nonce - n.highest > DSDN_NONCE_REACH ? DSDN_OUTCOME_LIMIT : DSDN_OUTCOME_OK;
     const uint64_t behind = n.highest - nonce;
-    if (behind >= WINDOW) return DSDN_OUTCOME_STALE;
+    if (behind >= DSDN_NONCE_WINDOW) return DSDN_OUTCOME_STALE;
     return n.window >> behind & 1 ? DSDN_OUTCOME_DUPLICATE : DSDN_OUTCOME_OK;
 }
 
@@ -32,6 +29,11 @@ bool dsdn_nonce_is_spent(struct dsdn_nonces nonces, uint64_t nonce)
 {
     const uint8_t outcome = judge(nonces, nonce);
     return outcome == DSDN_OUTCOME_STALE || outcome == DSDN_OUTCOME_DUPLICATE;
+}
+
+bool dsdn_nonce_is_far(struct dsdn_nonces nonces, uint64_t nonce)
+{
+    return judge(nonces, nonce) == DSDN_OUTCOME_LIMIT;
 }
 
 uint8_t dsdn_nonce_judge(const struct dsdn_state *s, const struct dsdn_bundle *b, uint64_t time_ms,
@@ -64,7 +66,7 @@ void dsdn_nonce_accept(struct dsdn_state *s, const struct dsdn_bundle *b, uint32
     struct dsdn_sys_row_nonce *n = dsdn_sys_nonce_edit(s, row);
     if (b->nonce > n->highest) {
         uint64_t step = b->nonce - n->highest;
-        n->window = step < WINDOW ? n->window << step : 0;
+        n->window = step < DSDN_NONCE_WINDOW ? n->window << step : 0;
         n->highest = b->nonce;
     }
     n->window |= (uint64_t)1 << (n->highest - b->nonce);

@@ -2,10 +2,9 @@
 #include "services/host/light/private.h"
 
 #include "services/host/tracker.h"
+#include "statemachine/nonces.h"
 
 #include <errno.h>
-
-enum { NONCE_WINDOW = 64 };
 
 static struct light *light_of(const struct follower *f)
 {
@@ -184,8 +183,7 @@ static bool is_spent(const struct rows_facts *facts, const struct expected *e)
 {
     struct dsdn_sys_row_nonce n;
     return !e->any_nonce && rows_facts_read(facts, dsdn_sys_TABLE_nonce, e->author, &n) &&
-           e->nonce <= n.highest &&
-           (n.highest - e->nonce >= NONCE_WINDOW || n.window >> (n.highest - e->nonce) & 1);
+           dsdn_nonce_is_spent((struct dsdn_nonces){n.highest, n.window}, e->nonce);
 }
 
 static void assume_missed(const struct light *l, const struct rows_facts *facts)

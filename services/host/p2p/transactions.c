@@ -6,9 +6,8 @@
 #include "roles/tables.h"
 #include "services/host/light.h"
 #include "services/host/p2p/p2p.h"
+#include "statemachine/nonces.h"
 #include "statemachine/system.h"
-
-enum { NONCE_WINDOW = 64 };
 
 static const struct dsdn_state *state_of(const struct p2p *p)
 {
@@ -91,13 +90,6 @@ static bool is_established(const struct dsdn_state *s, const uint8_t author[32])
            dsdn_system_registered(s, author);
 }
 
-static bool is_nonce_used(const struct dsdn_state *s, const struct dsdn_bundle *b)
-{
-    uint32_t row = dsdn_sys_nonce_find(s, b->author);
-    const struct dsdn_sys_row_nonce *n = row == DSDN_NO_ROW ? NULL : dsdn_sys_nonce_at(s, row);
-    return n && b->nonce <= n->highest && (n->highest - b->nonce >= NONCE_WINDOW || n->window >> (n->highest - b->nonce) & 1);
-}
-
 static bool facts(void *self, const struct dsdn_bundle *bundle, struct gate_facts *out)
 {
     const struct dsdn_state *s = state_of(self);
@@ -107,7 +99,7 @@ static bool facts(void *self, const struct dsdn_bundle *bundle, struct gate_fact
     p->turning = true; /* a light follower must not fetch rows now; it has those of its own authors */
     *out = (struct gate_facts){.size_max = (uint32_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN,
                                .established = is_established(s, bundle->author),
-                               .nonce_used = is_nonce_used(s, bundle),
+                               .nonce_used = dsdn_nonce_is_spent(dsdn_nonces_of(s, bundle->author), bundle->nonce),
                                .expired = bundle->valid_until && bundle->valid_until < dsdn_head(s)->time_ms};
     p->turning = was_turning;
     memcpy(out->genesis, dsdn_head(s)->genesis, 32);

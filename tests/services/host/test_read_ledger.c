@@ -67,24 +67,24 @@ static void payments_avoid_the_nonces_of_a_writer(void **unused)
     struct read_nonces n = {0};
     uint64_t previous = 100 + 64, cnt = 0;
     (void)unused;
-    for (uint64_t nonce; (nonce = read_nonces_take(&n, 100, UINT64_MAX, false, 0)); previous = nonce, cnt++)
+    for (uint64_t nonce; (nonce = read_nonces_take(&n, (struct dsdn_nonces){100, UINT64_MAX}, false, 0)); previous = nonce, cnt++)
         assert_in_range(nonce, 100 + 25, previous - 1);
     assert_int_equal(cnt, 16);
-    assert_int_equal(read_nonces_take(&n, 100, UINT64_MAX, false, READ_PAYMENT_VALID_MS), 140);
-    assert_int_equal(read_nonces_take(&n, 141, 7, false, READ_PAYMENT_VALID_MS),
+    assert_int_equal(read_nonces_take(&n, (struct dsdn_nonces){100, UINT64_MAX}, false, READ_PAYMENT_VALID_MS), 140);
+    assert_int_equal(read_nonces_take(&n, (struct dsdn_nonces){141, 7}, false, READ_PAYMENT_VALID_MS),
                      138); /* another home has used 139 */
-    assert_int_equal(read_nonces_take(&n, 300, 1, false, READ_PAYMENT_VALID_MS), 340);
+    assert_int_equal(read_nonces_take(&n, (struct dsdn_nonces){300, 1}, false, READ_PAYMENT_VALID_MS), 340);
 }
 
 static void a_space_cancels_earlier_nonces_before_it_uses_the_gap(void **unused)
 {
     struct read_nonces n = {0}, other = {0};
     (void)unused;
-    uint64_t top = read_nonces_take(&n, 4095, 1, true, 0);
+    uint64_t top = read_nonces_take(&n, (struct dsdn_nonces){4095, 1}, true, 0);
     assert_in_range(top, 4095 + 1000, 4095 + 65536);
-    assert_int_equal(read_nonces_take(&other, 4094, 1, true, 0), top);
-    assert_int_equal(read_nonces_take(&n, 4096, 1, true, 0), 0);
-    assert_int_equal(read_nonces_take(&n, top, 1, true, 0), top - 1);
+    assert_int_equal(read_nonces_take(&other, (struct dsdn_nonces){4094, 1}, true, 0), top);
+    assert_int_equal(read_nonces_take(&n, (struct dsdn_nonces){4096, 1}, true, 0), 0);
+    assert_int_equal(read_nonces_take(&n, (struct dsdn_nonces){top, 1}, true, 0), top - 1);
 }
 
 int main(void)
