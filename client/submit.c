@@ -5,6 +5,7 @@
 #include "client/heights.h"
 #include "client/money/fee.h"
 #include "client/money/funds.h"
+#include "log/transaction.h"
 #include "roles/dsdn.h"
 #include "roles/governance/queries.h"
 #include "roles/protocol.h"
@@ -182,15 +183,13 @@ static int add_event(const struct dsdn *a, struct dsdn_batch_builder *b, const s
 
 int agent_do_all(struct dsdn *a, const struct agent_event *events, uint32_t cnt, struct dsdn_error *error)
 {
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
+    struct dsdn_view bundle;
     struct dsdn_batch_builder *b = dsdn_batch_builder_new();
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     int rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, agent_nonce(a), 0, error);
     for (uint32_t i = 0; i < cnt && !rc; i++) rc = add_event(a, b, &events[i], error);
-    if (!rc) rc = dsdn_batch_builder_end(b, a->follower.genesis.hash, &a->key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, &batch, error);
-    if (!rc) rc = send_and_wait(a, (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN}, true, error);
+    if (!rc) rc = dsdn_transaction_sign(b, a->follower.genesis.hash, &a->key, &bundle, error);
+    if (!rc) rc = send_and_wait(a, bundle, true, error);
     dsdn_batch_builder_free(b);
     return rc;
 }

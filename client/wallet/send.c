@@ -3,6 +3,7 @@
 
 #include "client/money/fee.h"
 #include "client/wallet/outbox.h"
+#include "log/transaction.h"
 #include "roles/amount.h"
 #include "roles/delegation/queries.h"
 #include "roles/dsdn.h"
@@ -181,14 +182,12 @@ static int sign(const struct wallet *w, const struct wallet_plan *plan, struct t
     struct dsdn *a = w->a;
     struct payer payer = client_payer(a);
     struct dsdn_batch_builder *b = dsdn_batch_builder_new(), *offered = dsdn_batch_builder_new();
-    struct dsdn_view batch = {NULL, 0}, bundle = {NULL, 0};
+    struct dsdn_view bundle = {NULL, 0};
     if (plan->preview.gas_price) payer.gas_price = plan->preview.gas_price;
     int rc = b && offered ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     if (!rc) rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, terms.nonce, renewed(w, terms.valid_until), error);
     if (!rc) rc = dsdn_batch_builder_event(b, plan->type, plan->version, plan->payload, plan->len, error);
-    if (!rc) rc = dsdn_batch_builder_end(b, a->follower.genesis.hash, &a->key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(b, &(struct dsdn_header){.sequence = 0}, NULL, &batch, error);
-    if (!rc) bundle = (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN};
+    if (!rc) rc = dsdn_transaction_sign(b, a->follower.genesis.hash, &a->key, &bundle, error);
     if (!rc) rc = payer_offer(&payer, offered, &bundle, error);
     if (!rc && bundle.len > sizeof entry->bytes) rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the transaction is too large for the wallet");
     if (!rc) memcpy(entry->bytes, bundle.bytes, entry->len = (uint32_t)bundle.len);

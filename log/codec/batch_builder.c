@@ -1,8 +1,9 @@
-/* Building batches (batch.h). */
+/* Building batches (batch.h) and single transactions (transaction.h). */
 #include "log/batch.h"
 
 #include "log/external_key.h"
 #include "log/source.h"
+#include "log/transaction.h"
 
 #include <stdlib.h>
 
@@ -118,6 +119,18 @@ int dsdn_batch_builder_end(struct dsdn_batch_builder *b, const uint8_t genesis[3
     b->bundles++;
     b->open = 0;
     b->events = 0;
+    return DSDN_OK;
+}
+
+int dsdn_transaction_sign(struct dsdn_batch_builder *b, const uint8_t genesis[32],
+                          const struct dsdn_sign_key *key, struct dsdn_view *transaction,
+                          struct dsdn_error *error)
+{
+    if (b->bundles || (b->open && b->buffer.bytes[b->open] == DSDN_BUNDLE_AUTHORITY))
+        return dsdn_fail(error, DSDN_E_USAGE, "the builder must hold only one transaction, which has an author");
+    const int code = dsdn_batch_builder_end(b, genesis, key, error);
+    if (code) return code;
+    *transaction = (struct dsdn_view){b->buffer.bytes + DSDN_BATCH_FIXED_LEN, dsdn_batch_builder_size(b)};
     return DSDN_OK;
 }
 

@@ -1,6 +1,7 @@
 #include "services/coordinator/coordinator.h"
 
 #include "log/key_file.h"
+#include "log/transaction.h"
 #include "net/service.h"
 #include "log/text/paths.h"
 #include "roles/amount.h"
@@ -122,7 +123,6 @@ static int submit(struct coordinator *c, uint32_t event, const void *fields, uin
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
     const struct payer payer = payer_of(c);
     struct dsdn_batch_builder *plain = dsdn_batch_builder_new(), *offering = dsdn_batch_builder_new();
-    struct dsdn_header header = {.sequence = 0};
     struct dsdn_view bundle = {NULL, 0};
     uint8_t payload[PAYLOAD_MAX];
     uint32_t len = 0;
@@ -130,9 +130,7 @@ static int submit(struct coordinator *c, uint32_t event, const void *fields, uin
                                : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (!rc) rc = dsdn_batch_builder_begin(plain, DSDN_BUNDLE_POOL, payer.key->public_key, nonce, 0, error);
     if (!rc) rc = dsdn_batch_builder_event(plain, desc->type, 1, payload, len, error);
-    if (!rc) rc = dsdn_batch_builder_end(plain, c->genesis.hash, payer.key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(plain, &header, NULL, &bundle, error);
-    if (!rc) bundle = (struct dsdn_view){bundle.bytes + DSDN_BATCH_FIXED_LEN, bundle.len - DSDN_BATCH_FIXED_LEN};
+    if (!rc) rc = dsdn_transaction_sign(plain, c->genesis.hash, payer.key, &bundle, error);
     if (!rc) rc = payer_offer(&payer, offering, &bundle, error);
     if (!rc) rc = intake_own(c, bundle, id, error);
     dsdn_batch_builder_free(plain);

@@ -1,6 +1,7 @@
 #include "services/coordinator/sample.h"
 
 #include "log/hash.h"
+#include "log/transaction.h"
 #include "roles/dsdn.h"
 
 #include <errno.h>
@@ -38,7 +39,6 @@ static int put_bundle(struct sample *s, const struct dsdn_sign_key *owner, uint6
                       struct dsdn_error *error)
 {
     uint8_t object[32], chunk[32], leaf_root[32];
-    struct dsdn_header header = {.sequence = 0};
     struct dsdn_view view;
     number_hash("sample/object", s->seed, s->objects++, object);
     struct dsdn_ev_object_declared declared = {.object = object,
@@ -60,11 +60,9 @@ static int put_bundle(struct sample *s, const struct dsdn_sign_key *owner, uint6
                                               .leaf_root = leaf_root};
         rc = put_event(s, dsdn_EVENT_chunk_declared, &part, error);
     }
-    if (!rc) rc = dsdn_batch_builder_end(s->builder, s->genesis, owner, error);
-    if (!rc) rc = dsdn_batch_builder_finish(s->builder, &header, NULL, &view, error);
+    if (!rc) rc = dsdn_transaction_sign(s->builder, s->genesis, owner, &view, error);
     if (rc) return rc;
-    size_t len = view.len - DSDN_BATCH_FIXED_LEN;
-    if (fwrite(view.bytes + DSDN_BATCH_FIXED_LEN, 1, len, s->out) != len)
+    if (fwrite(view.bytes, 1, view.len, s->out) != view.len)
         return dsdn_fail_errno(error, errno, "writing the sample");
     return DSDN_OK;
 }

@@ -6,6 +6,7 @@
 #include "services/host/bucket_remote_private.h"
 
 #include "log/chunk_tree.h"
+#include "log/transaction.h"
 #include "net/clock.h"
 #include "roles/amount.h"
 #include "roles/chain/price.h"
@@ -259,7 +260,7 @@ static int sign(const struct remote *r, const struct transaction *t, uint64_t va
     if (!rc && rent) rc = encode(&payment, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){key->public_key, {0, rent}}, error);
     if (!rc && rent) rc = put_event(b, &payment, error);
     for (uint32_t i = 0; !rc && i < t->cnt; i++) rc = put_event(b, &t->events[i], error);
-    return rc ? rc : payer_seal(&r->payer, b, bundle, error);
+    return rc ? rc : dsdn_transaction_sign(b, r->payer.follower->genesis.hash, r->payer.key, bundle, error);
 }
 
 static int send_transaction(struct remote *r, const struct transaction *t, struct dsdn_error *error)

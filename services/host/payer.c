@@ -1,5 +1,6 @@
 #include "services/host/payer.h"
 
+#include "log/transaction.h"
 #include "net/clock.h"
 #include "roles/amount.h"
 #include "roles/chain/price.h"
@@ -74,18 +75,6 @@ static int weigh(const struct payer *p, const struct dsdn_bundle *b, bool *wante
     return DSDN_OK;
 }
 
-int payer_seal(const struct payer *p, struct dsdn_batch_builder *builder, struct dsdn_view *bundle,
-               struct dsdn_error *error)
-{
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
-    int rc = dsdn_batch_builder_end(builder, p->follower->genesis.hash, p->key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, error);
-    if (!rc)
-        *bundle = (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN};
-    return rc;
-}
-
 static int copy_with_offer(const struct payer *p, const struct dsdn_bundle *b,
                            const struct dsdn_ev_fee_offered *offer, struct dsdn_batch_builder *builder,
                            struct dsdn_error *error)
@@ -115,5 +104,5 @@ int payer_offer(const struct payer *p, struct dsdn_batch_builder *builder, struc
     if (!rc) rc = weigh(p, &b, &wanted, &offer.limit, error);
     if (rc || !wanted) return rc;
     rc = copy_with_offer(p, &b, &offer, builder, error);
-    return rc ? rc : payer_seal(p, builder, bundle, error);
+    return rc ? rc : dsdn_transaction_sign(builder, p->follower->genesis.hash, p->key, bundle, error);
 }

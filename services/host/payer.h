@@ -24,10 +24,6 @@ uint64_t payer_fee(const struct payer *p, uint64_t gas);
 /* payer_transfer_fees: the flat fee and the price of the rows that a transfer adds, without gas. */
 uint64_t payer_transfer_fees(const struct payer *p, const uint8_t to[32], uint64_t units);
 
-/* payer_seal signs the only bundle that was begun in a builder.  The bytes are the builder's. */
-int payer_seal(const struct payer *p, struct dsdn_batch_builder *builder, struct dsdn_view *bundle,
-               struct dsdn_error *error);
-
 /* payer_offer signs one of the payer's bundles again, with FeeOffered in front and, unless it has an expiry, valid for an hour.  It
  * leaves *bundle alone if there is no price, if it has an offer already, or if it is exempt and the payer has named no price.  The new
  * bytes are the builder's. */

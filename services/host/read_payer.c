@@ -1,5 +1,6 @@
 #include "services/host/read_payer.h"
 
+#include "log/transaction.h"
 #include "net/clock.h"
 #include "net/lines.h"
 #include "roles/amount.h"
@@ -241,7 +242,7 @@ static int sign(const struct payer *payer, const struct payment *m, struct dsdn_
     int rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, payer->key->public_key, m->nonce,
                                       payer_now(payer->follower) + READ_PAYMENT_VALID_MS, error);
     for (uint32_t i = 0; !rc && i < m->cnt; i++) rc = add_transfer(b, &m->shares[i], error);
-    return rc ? rc : payer_seal(payer, b, bundle, error);
+    return rc ? rc : dsdn_transaction_sign(b, payer->follower->genesis.hash, payer->key, bundle, error);
 }
 
 static int submit(struct read_payer *p, struct payment *m, struct dsdn_error *error)

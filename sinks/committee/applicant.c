@@ -1,6 +1,7 @@
 #include "sinks/committee/applicant.h"
 
 #include "log/hash.h"
+#include "log/transaction.h"
 #include "roles/amount.h"
 #include "roles/authority/receipts.h"
 #include "roles/chain/price.h"
@@ -110,13 +111,9 @@ int dsdn_applicant_applied(struct dsdn_applicant *c, const struct dsdn_state *s,
 /* The bundle in the builder as a blob. */
 static int put_blob(struct dsdn_applicant *c, struct dsdn_error *error)
 {
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
-    int rc = dsdn_batch_builder_end(c->builder, c->options.genesis, c->options.key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(c->builder, &header, NULL, &batch, error);
-    if (rc) return rc;
-    const struct dsdn_view bundle = {batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN};
-    return dsdn_direct_blob(&c->blob, c->options.genesis, bundle, error);
+    struct dsdn_view bundle;
+    const int rc = dsdn_transaction_sign(c->builder, c->options.genesis, c->options.key, &bundle, error);
+    return rc ? rc : dsdn_direct_blob(&c->blob, c->options.genesis, bundle, error);
 }
 
 /* A word stays the same while others use later nonces, until its own is used or half way out of the window. */

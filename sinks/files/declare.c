@@ -1,5 +1,6 @@
 #include "sinks/files/declare.h"
 
+#include "log/transaction.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
 
@@ -18,19 +19,6 @@ static int add(struct dsdn_batch_builder *b, int event, uint8_t version, const v
     uint32_t len;
     int rc = dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, error);
     return rc ? rc : dsdn_batch_builder_event(b, desc->type, version, payload, len, error);
-}
-
-/* A bundle is what stands in a batch behind its fixed part. */
-static int end(struct dsdn_batch_builder *b, const struct dsdn_resume *r, const struct dsdn_sign_key *key,
-               struct dsdn_view *bundle, struct dsdn_error *error)
-{
-    struct dsdn_header header = {.sequence = 0};
-    int rc = dsdn_batch_builder_end(b, r->genesis, key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, bundle, error);
-    if (rc) return rc;
-    bundle->bytes += DSDN_BATCH_FIXED_LEN;
-    bundle->len -= DSDN_BATCH_FIXED_LEN;
-    return DSDN_OK;
 }
 
 int dsdn_declare(struct dsdn_batch_builder *b, const struct dsdn_resume *r, const struct dsdn_sign_key *key,
@@ -63,7 +51,7 @@ int dsdn_declare(struct dsdn_batch_builder *b, const struct dsdn_resume *r, cons
                                                  .ec = {record, piece.k != 0, piece.k ? sizeof record : 0}};
         rc = add(b, dsdn_EVENT_chunk_declared, 2, &e, error);
     }
-    return rc ? rc : end(b, r, key, bundle, error);
+    return rc ? rc : dsdn_transaction_sign(b, r->genesis, key, bundle, error);
 }
 
 int dsdn_declare_gone(struct dsdn_batch_builder *b, const struct dsdn_resume *r,
@@ -73,5 +61,5 @@ int dsdn_declare_gone(struct dsdn_batch_builder *b, const struct dsdn_resume *r,
     const struct dsdn_ev_delete_requested e = {.target = r->object};
     int rc = begin(b, key, nonce, error);
     if (!rc) rc = add(b, dsdn_EVENT_delete_requested, 1, &e, error);
-    return rc ? rc : end(b, r, key, bundle, error);
+    return rc ? rc : dsdn_transaction_sign(b, r->genesis, key, bundle, error);
 }

@@ -1,5 +1,6 @@
 #include "sinks/join/declare.h"
 
+#include "log/transaction.h"
 #include "roles/committee/queries.h"
 #include "roles/dsdn.h"
 
@@ -59,20 +60,17 @@ static int sign(struct dsdn_declarer *d, const uint8_t genesis[32], const struct
 {
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_checkpoint_declared];
     struct dsdn_ev_checkpoint_declared event = {.sequence = due->sequence, .root = due->root};
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
+    struct dsdn_view bundle;
     uint8_t payload[64];
     uint32_t len;
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     int rc = builder ? dsdn_event_encode(desc, 1, &event, payload, sizeof payload, &len, NULL) : DSDN_E_NO_MEMORY;
     if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, key->public_key, nonce, 0, NULL);
     if (!rc) rc = dsdn_batch_builder_event(builder, desc->type, 1, payload, len, NULL);
-    if (!rc) rc = dsdn_batch_builder_end(builder, genesis, key, NULL);
-    if (!rc) rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, NULL);
+    if (!rc) rc = dsdn_transaction_sign(builder, genesis, key, &bundle, NULL);
     if (!rc) {
-        *d = (struct dsdn_declarer){
-            .sequence = due->sequence, .nonce = nonce, .len = batch.len - DSDN_BATCH_FIXED_LEN};
-        memcpy(d->bundle, batch.bytes + DSDN_BATCH_FIXED_LEN, d->len);
+        *d = (struct dsdn_declarer){.sequence = due->sequence, .nonce = nonce, .len = bundle.len};
+        memcpy(d->bundle, bundle.bytes, d->len);
     }
     dsdn_batch_builder_free(builder);
     return rc;

@@ -1,6 +1,7 @@
 /* say.c: what the node says to the log: events of what became ready, many in one bundle. */
 #include "sinks/node/private.h"
 
+#include "log/transaction.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -182,16 +183,14 @@ static void put_task(struct saying *s, const struct task *t)
 int node_seal(struct saying *s, uint8_t **bundle, size_t *len)
 {
     struct dsdn_node *n = s->n;
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
-    if (!s->rc) s->rc = dsdn_batch_builder_end(n->builder, n->genesis, n->options.key, NULL);
-    if (!s->rc) s->rc = dsdn_batch_builder_finish(n->builder, &header, NULL, &batch, NULL);
+    struct dsdn_view made;
+    if (!s->rc) s->rc = dsdn_transaction_sign(n->builder, n->genesis, n->options.key, &made, NULL);
     if (s->rc) return s->rc;
-    uint8_t *bytes = malloc(batch.len - DSDN_BATCH_FIXED_LEN);
+    uint8_t *bytes = malloc(made.len);
     if (!bytes) return DSDN_E_NO_MEMORY;
     free(*bundle);
-    *len = batch.len - DSDN_BATCH_FIXED_LEN;
-    *bundle = memcpy(bytes, batch.bytes + DSDN_BATCH_FIXED_LEN, *len);
+    *len = made.len;
+    *bundle = memcpy(bytes, made.bytes, made.len);
     return DSDN_OK;
 }
 

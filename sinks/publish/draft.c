@@ -2,6 +2,7 @@
 
 #include "log/json_value.h"
 #include "log/kind.h"
+#include "log/transaction.h"
 #include "statemachine/ledger.h"
 
 #include <stdlib.h>
@@ -144,7 +145,6 @@ const uint8_t *dsdn_draft_missing(const struct dsdn_draft *d)
 int dsdn_draft_seal(const struct dsdn_draft *d, const struct dsdn_sign_key *key, struct dsdn_batch_builder *builder,
                     struct dsdn_view *bundle, struct dsdn_error *error)
 {
-    struct dsdn_header header = {.sequence = 0};
     if (!dsdn_equal32(d->author, key->public_key))
         return dsdn_fail(error, DSDN_E_AUTHORITY, "the key does not belong to the draft's author");
     dsdn_batch_builder_reset(builder);
@@ -155,12 +155,7 @@ int dsdn_draft_seal(const struct dsdn_draft *d, const struct dsdn_sign_key *key,
         if (!each_place(d, e, check_place, &s)) return DSDN_E_SIGNATURE;
         rc = dsdn_batch_builder_event(builder, desc_of(d, e)->type, e->version, e->payload, e->len, error);
     }
-    if (!rc) rc = dsdn_batch_builder_end(builder, d->genesis, key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(builder, &header, NULL, bundle, error);
-    if (rc) return rc;
-    bundle->bytes += DSDN_BATCH_FIXED_LEN;
-    bundle->len -= DSDN_BATCH_FIXED_LEN;
-    return DSDN_OK;
+    return rc ? rc : dsdn_transaction_sign(builder, d->genesis, key, bundle, error);
 }
 
 int dsdn_draft_make_atomic(struct dsdn_draft *d, struct dsdn_error *error)

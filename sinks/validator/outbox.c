@@ -1,5 +1,6 @@
 #include "sinks/validator/outbox.h"
 
+#include "log/transaction.h"
 #include "roles/amount.h"
 #include "roles/gas/queries.h"
 #include "statemachine/direct.h"
@@ -179,11 +180,9 @@ bool dsdn_outbox_add(struct dsdn_outbox *o, uint32_t event, const void *fields)
 bool dsdn_outbox_end(struct dsdn_outbox *o)
 {
     struct pending *p = o->building;
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
-    p->live = o->events_bytes && !dsdn_batch_builder_end(o->builder, dsdn_head(o->view.state)->genesis, o->key, NULL) &&
-              !dsdn_batch_builder_finish(o->builder, &header, NULL, &batch, NULL) &&
-              !dsdn_buffer_add(&p->bundle, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, NULL);
+    struct dsdn_view bundle;
+    p->live = o->events_bytes && !dsdn_transaction_sign(o->builder, dsdn_head(o->view.state)->genesis, o->key, &bundle, NULL) &&
+              !dsdn_buffer_add(&p->bundle, bundle.bytes, bundle.len, NULL);
     if (p->live) o->last_nonce = p->nonce;
     return p->offered = p->live;
 }
