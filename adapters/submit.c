@@ -25,7 +25,7 @@ int dsdn_submit_resume(struct dsdn_submit *s, const uint8_t *record, size_t len,
         len != RECORD_FIXED + (size_t)cnt * 32 + RECORD_END)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a submission record of %zu bytes is malformed", len);
     if (dsdn_load32(record + len - RECORD_END) != dsdn_crc32c(0, record, len - RECORD_END))
-        return dsdn_fail(error, DSDN_E_CHECKSUM, "the submission record is damaged");
+        return dsdn_fail(error, DSDN_E_CHECKSUM, "the submission record is damaged; remove it to go on, and its fee may be paid twice");
     *s = (struct dsdn_submit){.phase = DSDN_SUBMIT_LOOKING,
                               .blob_cnt = cnt,
                               .window = DSDN_SUBMIT_WINDOW,

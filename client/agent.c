@@ -219,6 +219,8 @@ static int open_follower(struct dsdn *a, const char *genesis, bool light, struct
                                         .catching_up = on_catching_up,
                                         .self = a,
                                         .stopped = &a->stopped};
+    struct dsdn_error damage = DSDN_ERROR_INIT;
+    if (seen_check(o->home, &damage)) agent_warn(a, "%s: %s", damage.file, damage.message);
     rc = client_follower_options(o, &follower, error);
     if (!rc) rc = client_peers_open(&a->peers, &follower, error);
     if (!rc && light) rc = client_light_open(a, &follower, error);
@@ -228,6 +230,7 @@ static int open_follower(struct dsdn *a, const char *genesis, bool light, struct
         rc = client_log_copy_claim(&a->copy, o->home, i, error);
         if (!rc) client_log_copy_refresh(&a->copy, hash, is_cancelled, a);
         if (!rc) rc = follower_open(&a->follower, &follower, error);
+        if (!rc && a->follower.report.record_lost) agent_warn(a, "%s/log/follow is damaged, so all heights are read again", follower.dir);
         if (!rc) rc = peering_save(&a->peers.peering, 0, error);
         if (rc) follower_close(&a->follower);
         if (rc) client_log_copy_release(&a->copy);

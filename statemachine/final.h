@@ -30,6 +30,10 @@ uint64_t dsdn_follow_restart_point(const struct dsdn_follow *f, uint64_t limit);
  * an earlier point is saved. */
 int dsdn_follow_save_restart_point(struct dsdn_follow *f, uint64_t limit, struct dsdn_error *error);
 
+/* Why DIR/final could not be read when the follower was opened; NULL: it was intact or missing.  Its owner
+ * warns. */
+const struct dsdn_error *dsdn_follow_restart_point_damage(const struct dsdn_follow *f);
+
 /* The lowest height of the primary at which this batch of the log was seen; 0: that is not known. */
 uint64_t dsdn_follow_included_height(struct dsdn_follow *f, uint64_t sequence);
 

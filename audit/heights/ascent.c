@@ -56,10 +56,10 @@ static void complete_saved_record(struct ascent *a, const struct dsdn_genesis *g
 static int load_record(struct ascent *a, const struct dsdn_genesis *genesis, bool has_progress,
                        const char *dir, struct dsdn_error *error)
 {
-    const enum trust_file_state state = dir ? trust_file_load(dir, &a->trust) : TRUST_FILE_MISSING;
+    struct dsdn_error damage = DSDN_ERROR_INIT;
+    const enum trust_file_state state = dir ? trust_file_load(dir, &a->trust, &damage) : TRUST_FILE_MISSING;
     if (state == TRUST_FILE_DAMAGED)
-        return dsdn_fail_at(error, DSDN_E_CHECKSUM, dir, DSDN_NO_OFFSET,
-                            "the file `ascent` of the saved progress is damaged; use an empty directory");
+        return dsdn_fail_at(error, DSDN_E_CHECKSUM, damage.file, DSDN_NO_OFFSET, "%s", damage.message);
     if (state == TRUST_FILE_MISSING && (!dir || !has_progress)) return begin_new_record(a), DSDN_OK;
     if (state == TRUST_FILE_MISSING) { /* release 0.2.0 verified each height as it read it */
         trust_grow(&a->trust, &a->start);

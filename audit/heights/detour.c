@@ -47,7 +47,7 @@ static bool is_source_behind(const struct input *in, const struct dsdn_follow *f
 {
     struct trust saved;
     return !in->plan.to.kind && !in->options->follow && last + 1 < dsdn_follow_want(follow) &&
-           trust_file_load(in->dir, &saved) == TRUST_FILE_READ && saved.anchor.kind;
+           trust_file_load(in->dir, &saved, NULL) == TRUST_FILE_READ && saved.anchor.kind;
 }
 
 static void choose_route(const struct input *in, struct dsdn_follow *follow,
@@ -61,7 +61,7 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
     const struct place from = in->plan.from, to = in->plan.to;
     dsdn_follow_status(follow, &log);
     dsdn_follow_anchor(follow, &start.height, start.hash);
-    const enum trust_file_state record = trust_file_load(in->dir, &saved);
+    const enum trust_file_state record = trust_file_load(in->dir, &saved, NULL);
     const bool recalled = record == TRUST_FILE_READ,
                had_record = evidence->followed || record == TRUST_FILE_DAMAGED;
     const struct dsdn_origin top = saved.top;
@@ -199,7 +199,7 @@ static void save_conflict(struct input *in)
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct trust now;
     int lock = -1, rc = lock_state(state, &lock, &why);
-    if (!rc && trust_file_load(state, &now) == TRUST_FILE_READ) {
+    if (!rc && trust_file_load(state, &now, NULL) == TRUST_FILE_READ) {
         now.conflict = in->detour->saved.conflict;
         rc = trust_file_save_rest(state, &now, &why);
     }
@@ -245,8 +245,8 @@ int detour_open(struct input *in, source_opener *open, struct dsdn_error *error)
     struct detour d = {.route = ROUTE_SAVED, .has_last_resort = true};
     in->detour = &d;
     int rc = in->options->state ? finish_rebuild(in->options->state, error) : DSDN_OK;
-    d.has_saved =
-        !rc && in->options->state && trust_file_load(in->options->state, &d.saved) != TRUST_FILE_MISSING;
+    d.has_saved = !rc && in->options->state &&
+                  trust_file_load(in->options->state, &d.saved, NULL) != TRUST_FILE_MISSING;
     if (!rc) rc = open(in, in->options, error);
     if (rc && d.why) rc = take_detour(in, open, error);
     in->detour = NULL;

@@ -1,12 +1,12 @@
 #include "audit/heights/evidence.h"
 
 #include "audit/derive/source.h"
-#include "log/hash.h"
+#include "log/small_file.h"
 #include "log/typed.h"
 
 #include <stdlib.h>
 
-enum { GENESIS_AT = 8, MODULE_AT = 40, SETTLED_AT = 72, FOLLOWED_AT = 80, HEAD_LEN_1 = 88, CRC_LEN = 4 };
+enum { GENESIS_AT = 8, MODULE_AT = 40, SETTLED_AT = 72, FOLLOWED_AT = 80, HEAD_LEN_1 = 88 };
 enum { READ_AT = 88, LAG_AT = 96, KEPT_CNT_AT = 104, HEAD_LEN = 112, KEPT_LEN = DSDN_BATCH_FIXED_LEN + 1 };
 enum { CODE_AT = 1, SEQUENCE_AT = 5, SEEN_AT = 13, MESSAGE_AT = 21, MESSAGE_LEN = 256 };
 enum { HEADERS_AT = MESSAGE_AT + MESSAGE_LEN, CASE_LEN = HEADERS_AT + 2 * DSDN_BATCH_FIXED_LEN };
@@ -14,6 +14,11 @@ _Static_assert(CASE_LEN == EVIDENCE_CASE_LEN, "the fields fill a case");
 enum { FILE_MAX = 1 << 30 };
 
 static const char magic[8] = {'D', 'S', 'D', 'N', 'E', 'V', 'D', '2'};
+
+static const struct dsdn_small_file evidence_kind = {.what = "the saved evidence",
+                                                     .remedy = "what it held is read again",
+                                                     .len = HEAD_LEN_1,
+                                                     .len_max = FILE_MAX};
 
 /* `kind` is an enum dsdn_evidence. */
 static bool make_case(struct misconduct *m, uint8_t kind, uint64_t sequence, struct dsdn_view headers)
@@ -88,7 +93,7 @@ int evidence_save(struct evidence_file *e, uint64_t height, uint64_t final_cnt, 
     if (!further && final_cnt <= e->settled && cnt == e->saved_cnt) return DSDN_OK;
     const uint64_t followed = further ? height : e->followed;
     const uint64_t settled = final_cnt > e->settled ? final_cnt : e->settled;
-    uint8_t *bytes = malloc(len + CRC_LEN);
+    uint8_t *bytes = malloc(len);
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu cases of misconduct", cnt);
     memcpy(bytes, magic, sizeof magic);
     memcpy(bytes + GENESIS_AT, e->genesis, 32);
@@ -97,9 +102,8 @@ int evidence_save(struct evidence_file *e, uint64_t height, uint64_t final_cnt, 
     dsdn_store64(bytes + FOLLOWED_AT, followed);
     encode_headers(e->headers, bytes);
     for (size_t i = 0; i < cnt; i++) evidence_encode(&e->conduct->list[i], bytes + cases_at + i * CASE_LEN);
-    dsdn_store32(bytes + len, dsdn_crc32c(0, bytes, len));
-    int rc =
-        dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(e->dir, "evidence"), bytes, len + CRC_LEN, error);
+    int rc = dsdn_small_file_write(&dsdn_io_system, &evidence_kind, DSDN_FILE_IN(e->dir, "evidence"), bytes,
+                                   len, error);
     free(bytes);
     if (rc) return rc;
     e->settled = settled;
@@ -117,15 +121,13 @@ static size_t find_cases(const uint8_t *bytes, size_t len)
     return kept <= (len - HEAD_LEN) / KEPT_LEN ? HEAD_LEN + (size_t)kept * KEPT_LEN : 0;
 }
 
-/* A damaged file covers no batch. */
+/* A file of another form or network covers no batch. */
 static int decode_file(struct evidence_file *e, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
     const size_t cases_at = find_cases(bytes, len);
-    if (!cases_at || (len - cases_at) % CASE_LEN != CRC_LEN ||
-        dsdn_load32(bytes + len - CRC_LEN) != dsdn_crc32c(0, bytes, len - CRC_LEN) ||
-        !dsdn_equal32(bytes + GENESIS_AT, e->genesis))
+    if (!cases_at || (len - cases_at) % CASE_LEN || !dsdn_equal32(bytes + GENESIS_AT, e->genesis))
         return DSDN_OK;
-    for (size_t at = cases_at; at + CRC_LEN < len; at += CASE_LEN) {
+    for (size_t at = cases_at; at < len; at += CASE_LEN) {
         struct misconduct m;
         if (!evidence_decode(bytes + at, &m)) return DSDN_OK;
         if (m.kind == MISCONDUCT_INVALID_BATCH && !dsdn_equal32(bytes + MODULE_AT, e->module))
@@ -188,12 +190,12 @@ int evidence_load(struct evidence_file *e, struct dsdn_follow *follow, struct ds
 {
     struct dsdn_follow_status log;
     struct dsdn_buffer row = {0};
-    uint8_t *bytes = NULL;
-    size_t len = 0;
-    const bool readable =
-        !dsdn_io_read_file(&dsdn_io_system, DSDN_FILE_IN(e->dir, "evidence"), FILE_MAX, &bytes, &len, NULL);
-    int rc = readable ? decode_file(e, bytes, len, error) : DSDN_OK;
-    free(bytes);
+    struct dsdn_buffer content;
+    const int unread = dsdn_small_file_read(&dsdn_io_system, &evidence_kind, DSDN_FILE_IN(e->dir, "evidence"),
+                                            &content, &e->damage);
+    e->damage.code = unread == DSDN_E_NOT_FOUND ? DSDN_OK : unread;
+    int rc = unread ? DSDN_OK : decode_file(e, content.bytes, content.len, error);
+    dsdn_buffer_free(&content);
     dsdn_follow_status(follow, &log);
     uint64_t sequence = e->settled > log.first ? e->settled : log.first;
     if (sequence < log.settled) {

@@ -33,6 +33,7 @@ struct evidence_file {
     uint64_t followed;             /* the highest height that a run has followed; 0: not known */
     uint64_t settled;
     size_t saved_cnt;
+    struct dsdn_error damage; /* why the file could not be read; it then covers no batch */
 };
 
 /* Adds what earlier runs have found to e->conduct.  It fails only for lack of memory. */

@@ -198,6 +198,8 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
     if (!rc) temporary_remove(DSDN_FILE_IN(in->dir, RANGES_HOME)); /* that a killed run has left */
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
+    if (p->evidence.damage.code && !in->options->quiet)
+        (void)fprintf(in->options->err, "dsdn-replay: %s: %s\n", p->evidence.damage.file, p->evidence.damage.message);
     return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);
 }
 

@@ -57,7 +57,7 @@ static bool open_cache(struct input *in, const struct dsdn_genesis *genesis, con
 {
     struct trust saved;
     if (!lock_cache_directory(in, genesis, kind)) return false;
-    const bool is_own = trust_file_load(in->dir, &saved) == TRUST_FILE_READ && saved.exact_from == TRUST_ALL_HEIGHTS;
+    const bool is_own = trust_file_load(in->dir, &saved, NULL) == TRUST_FILE_READ && saved.exact_from == TRUST_ALL_HEIGHTS;
     const struct dsdn_origin top = saved.top;
     const bool fits = is_own && top.height <= last && (anchor->height >= top.height || header_is(anchor, &saved.anchor.header));
     if (!fits) return discard(in, genesis, kind);
@@ -72,7 +72,7 @@ static bool can_continue(const struct input *in, const struct dsdn_genesis *gene
     struct trust saved;
     const bool lacks_answer = !in->pins.difference.code && pins_check_compared(&in->pins, in->plan.pins & PINS_OF_CHAIN, NULL);
     const int class = !rc && lacks_answer ? 6 : dsdn_error_exit(rc);
-    return (class == 2 || class == 5 || class == 6) && rc != DSDN_E_NO_SPACE && trust_file_load(in->dir, &saved) == TRUST_FILE_READ &&
+    return (class == 2 || class == 5 || class == 6) && rc != DSDN_E_NO_SPACE && trust_file_load(in->dir, &saved, NULL) == TRUST_FILE_READ &&
            saved.top.height > genesis->event.da_start;
 }
 

@@ -1,17 +1,23 @@
 #include "audit/heights/trust_file.h"
 
 #include "audit/derive/source.h"
-#include "log/hash.h"
+#include "log/small_file.h"
 
 #include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
 
-enum { HEADER_LEN = 48, CRC_LEN = 4 };
-enum { WRITER_AT = 2 * HEADER_LEN, TOP_LEN = WRITER_AT + 4 + CRC_LEN, WRITER_WITH_TRUST = 2 };
-enum { REST_LEN = 24 + (TRAIL_LEN * HEADER_LEN) + (VOUCHERS * (HEADER_LEN + 32)) + 80 + CRC_LEN };
+#define MAGIC "DSDNTRS1"
 
-static const char magic[8] = {'D', 'S', 'D', 'N', 'T', 'R', 'S', '1'};
+enum { HEADER_LEN = 48 };
+enum { WRITER_AT = 2 * HEADER_LEN, TOP_LEN = WRITER_AT + 4, WRITER_WITH_TRUST = 2 };
+enum { REST_LEN = 24 + (TRAIL_LEN * HEADER_LEN) + (VOUCHERS * (HEADER_LEN + 32)) + 80 };
+
+static const struct dsdn_small_file top_file = {
+    .what = "the saved record of the highest header", .remedy = "use an empty directory", .len = TOP_LEN};
+
+static const struct dsdn_small_file rest_file = {
+    .what = "the saved record of trust", .remedy = "use an empty directory", .magic = MAGIC, .len = REST_LEN};
 
 /* ---- one description of the fields, for both directions ---- */
 
@@ -42,7 +48,7 @@ static void move_header(struct cursor *c, struct dsdn_origin *header)
 
 static void move_rest(uint8_t bytes[REST_LEN], bool writes, struct trust *t)
 {
-    struct cursor cursor = {bytes + sizeof magic, writes}, *c = &cursor;
+    struct cursor cursor = {bytes + strlen(MAGIC), writes}, *c = &cursor;
     uint64_t by = t->conflict.by;
     move_number(c, &t->exact_from);
     move_number(c, &t->parted);
@@ -59,31 +65,29 @@ static void move_rest(uint8_t bytes[REST_LEN], bool writes, struct trust *t)
     move_hash(c, t->conflict.ours);
     move_hash(c, t->conflict.theirs);
     t->conflict.by = by == VOUCHER_WITNESS ? VOUCHER_WITNESS : VOUCHER_USER;
-    assert(c->at + CRC_LEN == bytes + REST_LEN);
+    assert(c->at == bytes + REST_LEN);
 }
 
 /* ---- reading ---- */
 
-static enum trust_file_state read_sealed(const char *dir, const char *name, uint8_t *out, size_t wanted)
+static enum trust_file_state read_file(const char *dir, const char *name, const struct dsdn_small_file *kind,
+                                       uint8_t *out, struct dsdn_error *error)
 {
-    uint8_t *bytes = NULL;
-    size_t len = 0;
-    const int rc = dsdn_io_read_file(&dsdn_io_system, DSDN_FILE_IN(dir, name), wanted, &bytes, &len, NULL);
-    const bool intact =
-        !rc && len == wanted && dsdn_load32(bytes + len - CRC_LEN) == dsdn_crc32c(0, bytes, len - CRC_LEN);
-    if (intact) memcpy(out, bytes, len);
-    free(bytes);
-    return intact ? TRUST_FILE_READ : rc == DSDN_E_NOT_FOUND ? TRUST_FILE_MISSING : TRUST_FILE_DAMAGED;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const int rc = dsdn_small_file_read_into(&dsdn_io_system, kind, DSDN_FILE_IN(dir, name), out, &why);
+    if (rc == DSDN_E_NOT_FOUND) return TRUST_FILE_MISSING;
+    if (rc && error) *error = why;
+    return rc ? TRUST_FILE_DAMAGED : TRUST_FILE_READ;
 }
 
-enum trust_file_state trust_file_load(const char *dir, struct trust *t)
+enum trust_file_state trust_file_load(const char *dir, struct trust *t, struct dsdn_error *error)
 {
     uint8_t top[TOP_LEN], rest[REST_LEN];
     *t = (struct trust){0};
-    const enum trust_file_state state = read_sealed(dir, "ascent", top, sizeof top);
-    const bool has_rest = read_sealed(dir, "trust", rest, sizeof rest) == TRUST_FILE_READ &&
-                          memcmp(rest, magic, sizeof magic) == 0;
-    if (has_rest) move_rest(rest, false, t);
+    const enum trust_file_state state = read_file(dir, "ascent", &top_file, top, error),
+                                of_rest = read_file(dir, "trust", &rest_file, rest, error);
+    if (state == TRUST_FILE_READ && of_rest == TRUST_FILE_DAMAGED) return TRUST_FILE_DAMAGED;
+    if (of_rest == TRUST_FILE_READ) move_rest(rest, false, t);
     if (state != TRUST_FILE_READ || dsdn_load32(top + WRITER_AT) != WRITER_WITH_TRUST)
         *t = (struct trust){.conflict = t->conflict};
     if (state != TRUST_FILE_READ) return state;
@@ -99,11 +103,6 @@ enum trust_file_state trust_file_load(const char *dir, struct trust *t)
 
 /* ---- writing ---- */
 
-static void seal(uint8_t *bytes, size_t len)
-{
-    dsdn_store32(bytes + len - CRC_LEN, dsdn_crc32c(0, bytes, len - CRC_LEN));
-}
-
 static void encode_top(const struct trust *t, uint8_t out[TOP_LEN])
 {
     struct cursor c = {out, true};
@@ -111,17 +110,15 @@ static void encode_top(const struct trust *t, uint8_t out[TOP_LEN])
     move_header(&c, &top);
     move_header(&c, &anchor);
     dsdn_store32(out + WRITER_AT, WRITER_WITH_TRUST);
-    seal(out, TOP_LEN);
 }
 
 int trust_file_save_rest(const char *dir, const struct trust *t, struct dsdn_error *error)
 {
-    uint8_t bytes[REST_LEN];
+    uint8_t bytes[REST_LEN] = MAGIC;
     struct trust copy = *t;
-    memcpy(bytes, magic, sizeof magic);
     move_rest(bytes, true, &copy);
-    seal(bytes, sizeof bytes);
-    return dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(dir, "trust"), bytes, sizeof bytes, error);
+    return dsdn_small_file_write(&dsdn_io_system, &rest_file, DSDN_FILE_IN(dir, "trust"), bytes, sizeof bytes,
+                                 error);
 }
 
 /* `trust` comes first, because the new `ascent` makes it count. */
@@ -131,7 +128,8 @@ int trust_file_save(const char *dir, const struct trust *t, struct dsdn_error *e
     encode_top(t, bytes);
     const int rc = trust_file_save_rest(dir, t, error);
     return rc ? rc
-              : dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(dir, "ascent"), bytes, sizeof bytes, error);
+              : dsdn_small_file_write(&dsdn_io_system, &top_file, DSDN_FILE_IN(dir, "ascent"), bytes,
+                                      sizeof bytes, error);
 }
 
 int trust_file_open_top(const char *dir, int *fd, struct dsdn_error *error)
@@ -143,5 +141,5 @@ int trust_file_write_top(const char *dir, int fd, const struct trust *t, struct 
 {
     uint8_t bytes[TOP_LEN];
     encode_top(t, bytes);
-    return dsdn_io_write_at(&dsdn_io_system, fd, bytes, sizeof bytes, 0, dir, error);
+    return dsdn_small_file_overwrite(&dsdn_io_system, &top_file, fd, dir, bytes, sizeof bytes, error);
 }

@@ -12,8 +12,8 @@
 enum trust_file_state { TRUST_FILE_MISSING, TRUST_FILE_DAMAGED, TRUST_FILE_READ };
 
 /* Fills *t in any case.  The anchor comes back as ANCHOR_PRIOR, if there is one.  The log of an earlier
- * release has no vouch, and is exact only above its highest header. */
-enum trust_file_state trust_file_load(const char *dir, struct trust *t);
+ * release has no vouch, and is exact only above its highest header.  `error` says which file is damaged. */
+enum trust_file_state trust_file_load(const char *dir, struct trust *t, struct dsdn_error *error);
 
 /* Both are durable when they return.  The second leaves `ascent` as it is. */
 int trust_file_save(const char *dir, const struct trust *t, struct dsdn_error *error);

@@ -3,6 +3,7 @@
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/private_dir.h"
+#include "log/small_file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,7 +18,7 @@
 #define STAGED       ".next"
 #define MACHINE_FILE "machine"
 
-enum { CREATED_AT = 8, ROOT_AT = 16, COMPLETE_AT = 24, HEADER_LEN = 25, CRC_LEN = 4 };
+enum { CREATED_AT = 8, ROOT_AT = 16, COMPLETE_AT = 24, HEADER_LEN = 25 };
 enum { ID_LEN = 16, UNUSED_SECONDS = 400 * 24 * 3600 };
 
 static uint64_t mix(uint64_t hash, uint64_t part)
@@ -200,13 +201,11 @@ static bool path_of(const struct folders *f, const char *name, char path[PATH_MA
     return *path;
 }
 
-static int write_file(const struct folders *f, const char *path, const void *bytes, size_t len,
-                      struct dsdn_error *error)
+static int make_folder(const struct folders *f, struct dsdn_error *error)
 {
     char dir[PATH_MAX];
     (void)path_of(f, "", dir);
-    int rc = dsdn_private_dir_make(dir, error);
-    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, bytes, len, error);
+    return dsdn_private_dir_make(dir, error);
 }
 
 /* Folders that are synced once, such as temporary ones, would otherwise fill the home. */
@@ -240,7 +239,7 @@ void folder_machine_load(struct folders *f)
     if (found) memcpy(seed.random, bytes, ID_LEN);
     free(bytes);
     if (!found && (f->options.dry_run || getrandom(seed.random, ID_LEN, 0) != ID_LEN ||
-                   write_file(f, path, seed.random, ID_LEN, NULL)))
+                   make_folder(f, NULL) || dsdn_io_write_file(&dsdn_io_system, path, seed.random, ID_LEN, NULL)))
         return;
     memcpy(seed.owner, f->key->public_key, 32);
     (void)gethostname(seed.host, HOST_NAME_MAX);
@@ -269,12 +268,17 @@ static bool choose_path(const struct folders *f, const struct folder_place *plac
     return path_of(f, name, path);
 }
 
+static const struct dsdn_small_file state_file = {
+    .what = "the record of the last sync",
+    .remedy = "this one counts as the first",
+    .magic = MAGIC,
+    .len = HEADER_LEN,
+    .len_max = PTRDIFF_MAX};
+
 static bool parse(struct folder_state *state)
 {
     uint8_t *file = state->file;
-    if (state->file_len < HEADER_LEN + CRC_LEN || memcmp(file, MAGIC, CREATED_AT) != 0) return false;
-    size_t end = state->file_len - CRC_LEN;
-    if (dsdn_crc32c(0, file, end) != dsdn_load32(file + end)) return false;
+    const size_t end = state->file_len;
     for (size_t at = HEADER_LEN; at < end;) {
         struct folder_record *record = (struct folder_record *)(file + at);
         if (end - at <= sizeof *record || file[end - 1] || !append(state, record)) return false;
@@ -287,9 +291,10 @@ void folder_state_load(struct folders *f, const struct folder_place *place,
                        const struct folder_source *sources, uint32_t cnt, struct folder_state *state)
 {
     if (!choose_path(f, place, sources, cnt, state->path) || !place->bucket) return;
-    int rc =
-        dsdn_io_read_file(&dsdn_io_system, state->path, PTRDIFF_MAX, &state->file, &state->file_len, NULL);
-    if (rc) state->file_len = 0;
+    struct dsdn_buffer content;
+    const int rc = dsdn_small_file_read(&dsdn_io_system, &state_file, state->path, &content, NULL);
+    state->file = content.bytes;
+    state->file_len = content.len;
     if (rc == DSDN_E_NOT_FOUND) return;
     bool usable = !rc && parse(state);
     if (!usable)
@@ -309,7 +314,7 @@ void folder_state_load(struct folders *f, const struct folder_place *place,
 /* For free(); NULL: no memory. */
 static uint8_t *encode(const struct folder_state *state, uint64_t created_ms, size_t *len)
 {
-    *len = HEADER_LEN + CRC_LEN;
+    *len = HEADER_LEN;
     for (size_t i = 0; i < state->cnt; i++)
         *len += state->records[i]->flags ? record_len(state->records[i]->name) : 0;
     uint8_t *file = malloc(*len);
@@ -320,7 +325,6 @@ static uint8_t *encode(const struct folder_state *state, uint64_t created_ms, si
     uint8_t *p = file + HEADER_LEN;
     for (size_t i = 0; i < state->cnt; i++)
         if (state->records[i]->flags) p = mempcpy(p, state->records[i], record_len(state->records[i]->name));
-    dsdn_store32(p, dsdn_crc32c(0, file, *len - CRC_LEN));
     return file;
 }
 
@@ -340,7 +344,8 @@ static bool save_as(struct folders *f, const struct folder_place *place, struct 
     (void)snprintf(path, sizeof path, "%s%s", state->path, suffix);
     sort(state);
     uint8_t *file = encode(state, bucket_settings(place->bucket)->created_ms, &len);
-    int rc = file ? write_file(f, path, file, len, &why) : folder_no_memory(&why);
+    int rc = file ? make_folder(f, &why) : folder_no_memory(&why);
+    if (!rc) rc = dsdn_small_file_write(&dsdn_io_system, &state_file, path, file, len, &why);
     free(file);
     state->changed = false;
     if (!rc) return true;

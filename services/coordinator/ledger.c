@@ -64,6 +64,8 @@ int ledger_attach(struct coordinator *c, struct dsdn_error *error)
                                              .log_dir = c->follow_dir,
                                              .first_replay_ms = FIRST_REPLAY_MS};
     c->ledger->keys.was_sequencer |= dsdn_follow_had_sequencer(c->follow, c->key.public_key);
+    const struct dsdn_error *damage = dsdn_follow_restart_point_damage(c->follow);
+    if (damage) dsdn_line(c->lines, DSDN_WARN, "log", "%s: %s", damage->file, damage->message);
     dsdn_follow_checkpoint_for_restarts(c->follow, RESTART_BYTES);
     return outcomes_open(&options, &c->ledger->outcomes, error);
 }

@@ -1,46 +1,33 @@
 #include "services/coordinator/ledger_alerts.h"
 
-#include "log/hash.h"
+#include "log/small_file.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/ledger_upgrade.h"
 #include "statemachine/rules.h"
 #include "statemachine/undo.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
-enum { PAUSE_PER_CHECK = 99 /* so extra checks take at most a hundredth of the time */, FILE_MAX = 1 << 20 };
+enum { PAUSE_PER_CHECK = 99 /* so extra checks take at most a hundredth of the time */ };
 
 /* ---- the file: the list, and its CRC-32C ---- */
 
-enum { LIST_LEN = ALERT_KINDS * sizeof(struct ledger_alert), FILE_LEN = LIST_LEN + 4 };
+static const struct dsdn_small_file alerts_file = {
+    .what = "the record of alerts",
+    .remedy = "run dsdn-replay --verify DATA --genesis FILE to find what it held, and then remove it",
+    .len = ALERT_KINDS * sizeof(struct ledger_alert)};
 
 static int save(const struct ledger_alerts *a, struct dsdn_error *error)
 {
-    uint8_t bytes[FILE_LEN];
-    memcpy(bytes, a->list, LIST_LEN);
-    dsdn_store32(bytes + LIST_LEN, dsdn_crc32c(0, bytes, LIST_LEN));
-    return dsdn_io_write_file(&dsdn_io_system, a->path, bytes, sizeof bytes, error);
+    return dsdn_small_file_write(&dsdn_io_system, &alerts_file, a->path, a->list, sizeof a->list, error);
 }
 
 int ledger_alerts_open(struct coordinator *c, struct dsdn_error *error)
 {
     struct ledger_alerts *a = &c->ledger->alerts;
-    uint8_t *bytes;
-    size_t len;
     (void)snprintf(a->path, sizeof a->path, "%s/alerts", c->options->host.data);
-    if (access(a->path, F_OK) != 0) return DSDN_OK;
-    const int rc = dsdn_io_read_file(&dsdn_io_system, a->path, FILE_MAX, &bytes, &len, error);
-    if (rc) return rc;
-    if (len == FILE_LEN && dsdn_load32(bytes + LIST_LEN) == dsdn_crc32c(0, bytes, LIST_LEN))
-        memcpy(a->list, bytes, LIST_LEN);
-    else
-        dsdn_line(
-            c->lines, DSDN_WARN, "catalogue",
-            "%.250s is damaged, so an alert may be lost. To do: run dsdn-replay --verify DATA --genesis FILE, and delete the file",
-            a->path);
-    free(bytes);
-    return DSDN_OK;
+    const int rc = dsdn_small_file_read_into(&dsdn_io_system, &alerts_file, a->path, a->list, error);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
 void ledger_alerts_close(struct ledger_alerts *alerts)

@@ -1,6 +1,6 @@
 #include "services/coordinator/ledger_pool.h"
 
-#include "log/hash.h"
+#include "log/small_file.h"
 #include "net/event_history.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/parameters.h"
@@ -75,22 +75,15 @@ void ledger_pool_count(void *coordinator, const struct dsdn_prepared *batch)
 
 /* ---- DATA/spent ---- */
 
-static uint32_t crc_of(const struct ledger_spent *spent)
-{
-    return dsdn_crc32c(0, (const uint8_t *)spent, offsetof(struct ledger_spent, crc));
-}
+static const struct dsdn_small_file spent_file = {.what = "the record of the daily cost",
+                                                  .remedy = "remove it to count anew",
+                                                  .len = sizeof(struct ledger_spent),
+                                                  .checksum = DSDN_CHECKSUM_CRC32C_U64};
 
 static int load(struct ledger_pool *p, struct dsdn_error *error)
 {
-    uint8_t *bytes;
-    size_t len;
-    int rc = dsdn_io_read_file(&dsdn_io_system, p->spent_path, 1 << 20, &bytes, &len, error);
-    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-    if (len == sizeof p->spent) memcpy(&p->spent, bytes, len);
-    free(bytes);
-    if (len == sizeof p->spent && p->spent.crc == crc_of(&p->spent)) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_CHECKSUM, p->spent_path, DSDN_NO_OFFSET,
-                        "the record of the daily cost is damaged; remove it to count anew");
+    const int rc = dsdn_small_file_read_into(&dsdn_io_system, &spent_file, p->spent_path, &p->spent, error);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
 int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error)
@@ -107,8 +100,8 @@ int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error)
             "raise --daily-cost, or name the application's keys with --priority-key");
     if (!p->unsaved) return DSDN_OK;
     p->unsaved = false;
-    p->spent.crc = crc_of(&p->spent);
-    return dsdn_io_write_file(&dsdn_io_system, p->spent_path, &p->spent, sizeof p->spent, error);
+    return dsdn_small_file_write(&dsdn_io_system, &spent_file, p->spent_path, &p->spent, sizeof p->spent,
+                                 error);
 }
 
 static void put_gauge(struct dsdn_text *t, const char *name, const char *help, uint64_t value)

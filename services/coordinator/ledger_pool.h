@@ -14,7 +14,6 @@ struct ledger_pool {
     struct ledger_spent {
         uint64_t time_ms, next; /* the last batch that was counted: its time, and the sequence after it */
         uint64_t utia[LEDGER_COST_HOURS]; /* a ring */
-        uint64_t crc;
     } spent;
     uint64_t limit_utia; /* UINT64_MAX: none */
     bool unsaved;

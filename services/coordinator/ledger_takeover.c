@@ -1,6 +1,6 @@
 #include "services/coordinator/ledger_takeover.h"
 
-#include "log/hash.h"
+#include "log/small_file.h"
 #include "net/link/listener.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/ledger_rescue.h"
@@ -12,7 +12,11 @@
 #include <stdlib.h>
 
 /* DATA/stance, little-endian: the epoch, the key, the stance in one byte, and a CRC-32C. */
-enum { AT_KEY = 8, AT_STANCE = 40, AT_CRC = 41, FILE_LEN = 45 };
+enum { AT_KEY = 8, AT_STANCE = 40, STANCE_LEN = 41 };
+
+static const struct dsdn_small_file stance_file = {.what = "the standby's record of a takeover",
+                                                   .remedy = "remove it, and then take over or use a new key",
+                                                   .len = STANCE_LEN};
 
 #define TAKES_OVER "the standby has begun to take over"
 
@@ -33,23 +37,16 @@ static int load_stance(struct coordinator *c, struct dsdn_error *error)
 {
     struct ledger_takeover *t = &c->ledger->takeover;
     char path[PATH_MAX];
-    uint8_t *bytes;
-    size_t len;
-    const int rc = dsdn_io_read_file(&dsdn_io_system, stance_path(c, path), 1 << 20, &bytes, &len, error);
+    uint8_t bytes[STANCE_LEN];
+    const int rc =
+        dsdn_small_file_read_into(&dsdn_io_system, &stance_file, stance_path(c, path), bytes, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-    const bool is_whole = len == FILE_LEN && dsdn_load32(bytes + AT_CRC) == dsdn_crc32c(0, bytes, AT_CRC) &&
-                          bytes[AT_STANCE] <= LEDGER_STANCE_REFUSING;
-    if (is_whole) {
-        t->stance.epoch = dsdn_load64(bytes);
-        memcpy(t->stance.key, bytes + AT_KEY, 32);
-        t->stance.value = bytes[AT_STANCE];
-    }
-    free(bytes);
-    /* Its writer may have died before it synced the name. */
-    if (is_whole) return dsdn_io_sync_parent(&dsdn_io_system, path, error);
-    return dsdn_fail_at(
-        error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET,
-        "the standby's record of a takeover is damaged; remove it, and then take over or use a new key");
+    if (bytes[AT_STANCE] > LEDGER_STANCE_REFUSING) return dsdn_small_file_damaged(&stance_file, path, error);
+    t->stance.epoch = dsdn_load64(bytes);
+    memcpy(t->stance.key, bytes + AT_KEY, 32);
+    t->stance.value = bytes[AT_STANCE];
+    return dsdn_io_sync_parent(&dsdn_io_system, path,
+                               error); /* its writer may have died before it synced the name */
 }
 
 enum ledger_stance ledger_takeover_stance(const struct coordinator *c, uint64_t epoch)
@@ -64,13 +61,13 @@ static int raise_stance(struct coordinator *c, enum ledger_stance stance, struct
     struct ledger_takeover *t = &c->ledger->takeover;
     const uint64_t epoch = head_of(c)->next_epoch;
     char path[PATH_MAX];
-    uint8_t bytes[FILE_LEN];
+    uint8_t bytes[STANCE_LEN];
     if (stance <= ledger_takeover_stance(c, epoch)) return DSDN_OK;
     dsdn_store64(bytes, epoch);
     memcpy(bytes + AT_KEY, c->key.public_key, 32);
     bytes[AT_STANCE] = (uint8_t)stance;
-    dsdn_store32(bytes + AT_CRC, dsdn_crc32c(0, bytes, AT_CRC));
-    const int rc = dsdn_io_write_file(&dsdn_io_system, stance_path(c, path), bytes, sizeof bytes, error);
+    const int rc = dsdn_small_file_write(&dsdn_io_system, &stance_file, stance_path(c, path), bytes,
+                                         sizeof bytes, error);
     if (rc) return rc;
     t->stance.epoch = epoch;
     memcpy(t->stance.key, c->key.public_key, 32);

@@ -2,7 +2,7 @@
 
 #include "adapters/avail.h"
 #include "adapters/fallback/clocks.h"
-#include "log/hash.h"
+#include "log/small_file.h"
 #include "log/text/plural.h"
 #include "roles/committee/queries.h"
 #include "services/coordinator/coordinator.h"
@@ -15,9 +15,14 @@
  *
  * A restarted coordinator learns only by reading which certified batches the primary has, and its node may be behind.  So this file has
  * the height that was read when the last of them arrived, as u64, and its CRC32C.  No batch is posted again before that height is read.
- * Its loss costs a fee at most, so failures are ignored. */
+ * It is a cache of what reading shows again, and its loss costs a fee at most.  So a failure is only a warning. */
 
-enum { RECONCILED_LEN = 12, PATH_CAP = 4096 };
+enum { PATH_CAP = 4096 };
+
+static const struct dsdn_small_file reconciled_file = {
+    .what = "the record of the batches that Celestia has",
+    .remedy = "it is rebuilt, and a fee may be paid twice",
+    .len = 8};
 
 static const char *reconciled_path(const struct coordinator *c, char out[PATH_CAP])
 {
@@ -28,26 +33,26 @@ static const char *reconciled_path(const struct coordinator *c, char out[PATH_CA
 static uint64_t read_reconciled(const struct coordinator *c)
 {
     char path[PATH_CAP];
-    uint8_t *bytes;
-    size_t len;
-    if (dsdn_io_read_file(&dsdn_io_system, reconciled_path(c, path), RECONCILED_LEN, &bytes, &len, NULL)) return 0;
-    uint64_t height = len == RECONCILED_LEN && dsdn_load32(bytes + 8) == dsdn_crc32c(0, bytes, 8) ? dsdn_load64(bytes) : 0;
-    free(bytes);
-    return height;
+    uint8_t bytes[8] = {0};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const int rc = dsdn_small_file_read_into(&dsdn_io_system, &reconciled_file, reconciled_path(c, path), bytes, &why);
+    if (rc && rc != DSDN_E_NOT_FOUND) dsdn_line(c->lines, DSDN_WARN, "fallback", "%s: %s", why.file, why.message);
+    return dsdn_load64(bytes);
 }
 
 static void record_reconciled(struct coordinator *c, const struct dsdn_follow_status *log)
 {
     struct outage *o = &c->outage;
     char path[PATH_CAP];
-    uint8_t bytes[RECONCILED_LEN];
+    uint8_t bytes[8];
+    struct dsdn_error why = DSDN_ERROR_INIT;
     uint64_t at = o->recorded > log->settled ? o->recorded : log->settled;
     while (at < log->included && !dsdn_shelf_any(o->shelf, at)) at++;
     o->recorded = log->included;
     if (at >= log->included || log->newest.height <= read_reconciled(c)) return;
     dsdn_store64(bytes, log->newest.height);
-    dsdn_store32(bytes + 8, dsdn_crc32c(0, bytes, 8));
-    (void)dsdn_io_write_file(&dsdn_io_system, reconciled_path(c, path), bytes, sizeof bytes, NULL);
+    if (dsdn_small_file_write(&dsdn_io_system, &reconciled_file, reconciled_path(c, path), bytes, sizeof bytes, &why))
+        dsdn_line(c->lines, DSDN_WARN, "fallback", "after a restart a fee may be paid twice: %s: %s", why.file, why.message);
 }
 
 /* ---- opening ---- */

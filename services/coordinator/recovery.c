@@ -1,8 +1,8 @@
 #include "services/coordinator/recovery.h"
 
 #include "adapters/avail.h"
+#include "log/small_file.h"
 #include "services/coordinator/coordinator.h"
-#include "log/hash.h"
 #include "log/private_dir.h"
 #include "net/backoff.h"
 
@@ -12,7 +12,13 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-enum { AGAIN_MS = 5000, AGAIN_MOST_MS = 3600000, SPAN_LEN = 64, SEEN_LEN = 4 + 2 * SPAN_LEN + 4 };
+enum { AGAIN_MS = 5000, AGAIN_MOST_MS = 3600000, SPAN_LEN = 64, SEEN_LEN = 4 + 2 * SPAN_LEN };
+
+static const struct dsdn_small_file seen_file = {
+    .what = "the record of the last outage",
+    .remedy = "remove it to go on; the proof of that outage may then be missing",
+    .magic = "DSDO",
+    .len = SEEN_LEN};
 
 /* ---- what was seen ---- */
 
@@ -48,29 +54,21 @@ static void save(const struct coordinator *c)
     seen_path(r, path);
     put_span(bytes + 4, &r->now);
     put_span(bytes + 4 + SPAN_LEN, &r->due);
-    dsdn_store32(bytes + SEEN_LEN - 4, dsdn_crc32c(0, bytes, SEEN_LEN - 4));
-    if (dsdn_io_write_file(&dsdn_io_system, path, bytes, sizeof bytes, &why))
+    if (dsdn_small_file_write(&dsdn_io_system, &seen_file, path, bytes, sizeof bytes, &why))
         dsdn_line(c->lines, DSDN_WARN, "fallback",
                   "after a restart the proof of an outage may be missing: %s", why.message);
 }
 
-/* A damaged file costs the proof of an outage, and nothing that anybody was promised. */
-static void load(struct coordinator *c)
+static int load(struct recovery *r, struct dsdn_error *error)
 {
-    struct recovery *r = &c->recovery;
     char path[4200];
-    uint8_t *bytes = NULL;
-    size_t len = 0;
+    uint8_t bytes[SEEN_LEN];
     seen_path(r, path);
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, SEEN_LEN, &bytes, &len, NULL);
-    if (!rc && len == SEEN_LEN && dsdn_load32(bytes + SEEN_LEN - 4) == dsdn_crc32c(0, bytes, SEEN_LEN - 4)) {
-        get_span(bytes + 4, &r->now);
-        get_span(bytes + 4 + SPAN_LEN, &r->due);
-    } else if (rc != DSDN_E_NOT_FOUND) {
-        dsdn_line(c->lines, DSDN_WARN, "fallback", "%s is damaged: the proof of an outage may be missing",
-                  path);
-    }
-    free(bytes);
+    const int rc = dsdn_small_file_read_into(&dsdn_io_system, &seen_file, path, bytes, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    get_span(bytes + 4, &r->now);
+    get_span(bytes + 4 + SPAN_LEN, &r->due);
+    return DSDN_OK;
 }
 
 static void file_name(const struct recovery *r, const struct recovery_span *s, char *path, size_t cap)
@@ -107,9 +105,9 @@ int recovery_open(struct coordinator *c, struct dsdn_error *error)
     r->looked = log.settled;
     r->bare = log.settled ? log.settled - 1 : 0;
     r->height = log.settled ? root.eff : 0;
-    load(c);
-    find_made(r);
-    return DSDN_OK;
+    rc = load(r, error);
+    if (!rc) find_made(r);
+    return rc;
 }
 
 void recovery_close(struct recovery *r)

@@ -174,6 +174,8 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     if (!rc && (h->service->prunes || o->keep_log_days != KEEP_LOG_UNSET))
         rc = keep_log_choose(o->data, o->keep_log_days, &follower.retention.period_ms, error);
     if (!rc) rc = follower_open(&h->follower, &follower, error);
+    if (!rc && h->follower.report.record_lost)
+        dsdn_line(&h->lines, DSDN_WARN, "log", "%s/log/follow is damaged, so all heights are read again", follower.dir);
     if (!rc) rc = host_save_network(h, error);
     if (!rc && h->p2p) rc = open_for_peers(h, error);
     if (rc) return rc;

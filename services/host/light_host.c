@@ -64,6 +64,8 @@ static int open_either(struct host *h, struct dsdn_error *error)
 
 int host_open_light(struct host *h, struct dsdn_error *error)
 {
+    struct dsdn_error damage = DSDN_ERROR_INIT;
+    if (seen_check(h->options->data, &damage)) dsdn_line(&h->lines, DSDN_WARN, "log", "%s: %s", damage.file, damage.message);
     int rc = open_either(h, error);
     if (!rc) h->bound.seen = seen_load(h->options->data, h->follower.genesis.hash);
     return rc;

@@ -1,7 +1,7 @@
 #include "services/host/read_ledger.h"
 
-#include "log/hash.h"
 #include "log/io.h"
+#include "log/small_file.h"
 #include "sinks/transfer/credit.h"
 
 #include <errno.h>
@@ -26,53 +26,48 @@ static uint64_t month_of(uint64_t time_ms)
     return gmtime_r(&seconds, &tm) ? (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon : 0;
 }
 
-static int decode(struct read_ledger *l, const uint8_t *bytes, size_t len, struct dsdn_error *error)
+static const struct dsdn_small_file ledger_file = {
+    .what = "the record of payments for downloads",
+    .remedy = "remove the file reads.* to count the month's budget anew",
+    .len = sizeof((struct read_ledger){}).totals,
+    .len_max = FILE_MAX,
+    .checksum = DSDN_CHECKSUM_SHA256,
+    .begins_empty = true};
+
+static int load(struct read_ledger *l, struct dsdn_error *error)
 {
-    uint8_t checksum[32];
-    if (len < sizeof l->totals + sizeof checksum) return DSDN_OK;
-    len -= sizeof checksum;
-    dsdn_sha256(bytes, len, checksum);
-    if (!dsdn_equal32(checksum, bytes + len)) return DSDN_OK;
-    memcpy(&l->totals, bytes, sizeof l->totals);
-    return dsdn_buffer_add(&l->debts, bytes + sizeof l->totals, len - sizeof l->totals, error);
+    struct dsdn_buffer content;
+    int rc = dsdn_small_file_read(&dsdn_io_system, &ledger_file, l->path, &content, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    memcpy(&l->totals, content.bytes, sizeof l->totals);
+    rc = dsdn_buffer_add(&l->debts, content.bytes + sizeof l->totals, content.len - sizeof l->totals, error);
+    dsdn_buffer_free(&content);
+    return rc;
 }
 
 int read_ledger_open(struct read_ledger *l, const char *path, uint64_t now_ms, struct dsdn_error *error)
 {
-    uint8_t *bytes = NULL;
-    size_t len = 0;
-    *l = (struct read_ledger){.now_ms = now_ms, .fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
+    *l = (struct read_ledger){.now_ms = now_ms, .path = path, .fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
     if (l->fd < 0) return dsdn_fail_errno(error, errno, "opening %s", path);
     int rc = dsdn_io_lock(&dsdn_io_system, l->fd, path, error);
-    if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, path, FILE_MAX, &bytes, &len, error);
-    if (!rc) rc = decode(l, bytes, len, error);
-    free(bytes);
+    if (!rc) rc = load(l, error);
     if (l->totals.month != month_of(now_ms)) l->totals.spent = 0;
     l->totals.month = month_of(now_ms);
     if (rc) read_ledger_close(l);
     return rc;
 }
 
-/* The space is reserved first, so that a full disk leaves the old content. */
-static int overwrite(int fd, const struct dsdn_buffer *file, struct dsdn_error *error)
-{
-    int failure = posix_fallocate(fd, 0, (off_t)file->len);
-    if (!failure && pwrite(fd, file->bytes, file->len, 0) == (ssize_t)file->len &&
-        ftruncate(fd, (off_t)file->len) == 0)
-        return DSDN_OK;
-    return dsdn_fail_errno(error, failure ? failure : errno, "recording the payments for downloads");
-}
-
+/* The space is reserved first, so that a full disk leaves the old content.  The length stays until the write, so that a kill does too. */
 int read_ledger_save(const struct read_ledger *l, struct dsdn_error *error)
 {
-    struct dsdn_buffer file = {.bytes = NULL};
-    uint8_t checksum[32];
-    int rc = dsdn_buffer_add(&file, (const uint8_t *)&l->totals, sizeof l->totals, error);
-    if (!rc) rc = dsdn_buffer_add(&file, l->debts.bytes, l->debts.len, error);
-    if (!rc) dsdn_sha256(file.bytes, file.len, checksum);
-    if (!rc) rc = dsdn_buffer_add(&file, checksum, sizeof checksum, error);
-    if (!rc) rc = overwrite(l->fd, &file, error);
-    dsdn_buffer_free(&file);
+    enum { CHECKSUM_LEN = 32 };
+    struct dsdn_buffer content = {.bytes = NULL};
+    int rc = dsdn_buffer_add(&content, (const uint8_t *)&l->totals, sizeof l->totals, error);
+    if (!rc) rc = dsdn_buffer_add(&content, l->debts.bytes, l->debts.len, error);
+    if (!rc && fallocate(l->fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)(content.len + CHECKSUM_LEN)) != 0 && errno != EOPNOTSUPP)
+        rc = dsdn_fail_errno(error, errno, "recording the payments for downloads");
+    if (!rc) rc = dsdn_small_file_overwrite(&dsdn_io_system, &ledger_file, l->fd, l->path, content.bytes, content.len, error);
+    dsdn_buffer_free(&content);
     return rc;
 }
 

@@ -28,11 +28,12 @@ struct read_ledger {
     } totals;
     struct dsdn_buffer debts;
     uint64_t now_ms;
+    const char *path; /* the caller's */
     int fd;
 };
 
-/* read_ledger_open locks and reads the file.  LOCKED: another process has it.  read_ledger_close is due if it
- * succeeds. */
+/* read_ledger_open locks and reads the file.  LOCKED: another process has it.  CHECKSUM: it is damaged, so what is
+ * left of the budget is not known.  read_ledger_close is due if it succeeds. */
 int read_ledger_open(struct read_ledger *l, const char *path, uint64_t now_ms, struct dsdn_error *error);
 int read_ledger_save(const struct read_ledger *l, struct dsdn_error *error);
 void read_ledger_close(struct read_ledger *l);

@@ -5,7 +5,7 @@
  *
  * DIR/seen holds the genesis hash, the log's time, the number of batches, and a CRC32C of these.  It is
  * overwritten in place and not synced, so it costs a command next to nothing, and works on a full disk.  If
- * it is missing or damaged, there is no bound. */
+ * it is missing or damaged, there is no bound until the next read has rebuilt it. */
 #ifndef DSDN_SERVICES_HOST_SEEN_H
 #define DSDN_SERVICES_HOST_SEEN_H
 
@@ -18,6 +18,9 @@ struct dsdn_lines;
 struct seen {
     uint64_t time_ms, batch_cnt;
 };
+
+/* Fails if the file is damaged or unreadable.  Whoever opens DIR warns of that. */
+int seen_check(const char *dir, struct dsdn_error *error);
 
 /* Zero if DIR has no bound for this network. */
 struct seen seen_load(const char *dir, const uint8_t genesis[32]);

@@ -1,7 +1,7 @@
 #include "sinks/chunks/private.h"
 
-#include "log/hash.h"
 #include "log/index.h"
+#include "log/small_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,10 +12,14 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define IDENTITY_LEN 108u               /* magic[8], node[32], genesis[32], random id[32], crc32c u32 */
+#define IDENTITY_LEN 104u               /* magic[8], node[32], genesis[32], random id[32] */
 #define CHECK_BYTES  ((off_t)256 << 20) /* an index up to this size is looked through at every open */
 
-static const uint8_t magic[8] = {'D', 'S', 'D', 'N', 'C', 'H', 'K', '1'};
+static const struct dsdn_small_file identity_file = {
+    .what = "the identity file of the chunk store",
+    .remedy = "restore it from a backup",
+    .magic = "DSDNCHK1",
+    .len = IDENTITY_LEN};
 
 static int system_allocate(void *self, int fd, uint64_t len)
 {
@@ -247,14 +251,12 @@ int dsdn_chunks_create(const char *dir, const struct dsdn_chunks_options *option
     if (!rc) rc = mark(&s, "closed", error);
     if (!rc) rc = dsdn_io_sync_dir(s.io, dsdn_chunks_sub(&s, "objects").text, error);
     if (!rc) rc = dsdn_io_sync_parent(s.io, dir, error);
-    memcpy(identity, magic, 8);
+    memcpy(identity, identity_file.magic, 8);
     memcpy(identity + 8, options->node, 32);
     memcpy(identity + 40, options->genesis, 32);
     if (getrandom(identity + 72, 32, 0) != 32) return dsdn_fail_errno(error, errno, "cannot get random bytes");
-    dsdn_store32(identity + 104, dsdn_crc32c(0, identity, 104));
-    return rc ? rc
-              : dsdn_io_write_file(s.io, dsdn_chunks_sub(&s, "store.id").text, identity, sizeof identity,
-                                   error);
+    if (rc) return rc;
+    return dsdn_small_file_write(s.io, &identity_file, dsdn_chunks_sub(&s, "store.id").text, identity, sizeof identity, error);
 }
 
 /* Where the file system is mounted that dir is on, or would be. */
@@ -286,9 +288,8 @@ static int identify(struct dsdn_chunks *s, const struct dsdn_chunks_options *opt
                     struct dsdn_error *error)
 {
     struct name path = dsdn_chunks_sub(s, "store.id");
-    uint8_t *bytes = NULL;
-    size_t len;
-    int rc = dsdn_io_read_file(s->io, path.text, 4096, &bytes, &len, error);
+    uint8_t bytes[IDENTITY_LEN];
+    int rc = dsdn_small_file_read_into(s->io, &identity_file, path.text, bytes, error);
     if (rc == DSDN_E_NOT_FOUND) {
         char mount[PATH_MAX];
         mount_point(s->dir, mount);
@@ -298,11 +299,7 @@ static int identify(struct dsdn_chunks *s, const struct dsdn_chunks_options *opt
                          s->dir, mount);
     }
     if (rc) return rc;
-    if (len != IDENTITY_LEN || memcmp(bytes, magic, 8) != 0)
-        rc = dsdn_fail_at(error, DSDN_E_FORMAT, path.text, 0, "not a chunk store identity file");
-    else if (dsdn_load32(bytes + 104) != dsdn_crc32c(0, bytes, 104))
-        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path.text, 0, "the identity file of the chunk store is damaged");
-    else if (!dsdn_equal32(bytes + 40, options->genesis))
+    if (!dsdn_equal32(bytes + 40, options->genesis))
         rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path.text, 40,
                           "the chunk store belongs to another network");
     else if (!dsdn_equal32(bytes + 8, options->node)) {
@@ -314,7 +311,6 @@ static int identify(struct dsdn_chunks *s, const struct dsdn_chunks_options *opt
                           mount);
     } else
         memcpy(s->id, bytes + 72, 32);
-    free(bytes);
     return rc;
 }
 

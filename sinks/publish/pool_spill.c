@@ -10,9 +10,8 @@
  *
  * A file is a sequence of records, and then their CRC-32C.  A record, little-endian:
  *     0 decided u64    8 decided_by u64    16 outcome u32    20 id[32]    52 the transaction */
+#include "log/small_file.h"
 #include "sinks/publish/pool_ledger_private.h"
-
-#include "log/hash.h"
 
 #include <assert.h>
 #include <dirent.h>
@@ -21,7 +20,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { AT_DECIDED_BY = 8, AT_OUTCOME = 16, AT_ID = 20, AT_BUNDLE = 52, CRC_LEN = 4 };
+enum { AT_DECIDED_BY = 8, AT_OUTCOME = 16, AT_ID = 20, AT_BUNDLE = 52 };
 enum { SPILL_BYTES = 16 << 20, FILE_MAX = 1 << 30 };
 
 struct spilled_batch {
@@ -44,6 +43,11 @@ struct record {
 
 /* ---- files ---- */
 
+static const struct dsdn_small_file spill_file = {
+    .what = "this copy of published transactions",
+    .remedy = "remove it to go on, and a rollback would then lose them",
+    .len_max = FILE_MAX};
+
 static const char *path_of(const struct dsdn_pool *pool, uint64_t last, char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%llu", pool->ledger->policy.spill_dir, (unsigned long long)last);
@@ -63,9 +67,9 @@ static int add_record(struct dsdn_buffer *file, const struct pool_entry *entry, 
 
 static bool next_record(const struct dsdn_buffer *file, size_t *at, struct record *r)
 {
-    if (*at + AT_BUNDLE + CRC_LEN > file->len) return false;
+    if (*at + AT_BUNDLE > file->len) return false;
     const uint8_t *head = file->bytes + *at, *bundle = head + AT_BUNDLE, *end = bundle;
-    if (dsdn_bundle_next(bundle, &end, file->bytes + file->len - CRC_LEN, &r->bundle, NULL)) return false;
+    if (dsdn_bundle_next(bundle, &end, file->bytes + file->len, &r->bundle, NULL)) return false;
     r->batch = (struct spilled_batch){dsdn_load64(head), dsdn_load64(head + AT_DECIDED_BY)};
     r->outcome = dsdn_load32(head + AT_OUTCOME);
     r->id = head + AT_ID;
@@ -78,15 +82,7 @@ static int read_file(const struct dsdn_pool *pool, uint64_t last, struct dsdn_bu
                      struct dsdn_error *error)
 {
     char path[PATH_MAX];
-    int rc = dsdn_io_read_file(pool->options.io, path_of(pool, last, path), FILE_MAX, &file->bytes,
-                               &file->len, error);
-    if (rc) return rc;
-    const size_t len = file->len - CRC_LEN;
-    if (file->len > AT_BUNDLE && dsdn_load32(file->bytes + len) == dsdn_crc32c(0, file->bytes, len))
-        return DSDN_OK;
-    return dsdn_fail_at(
-        error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET,
-        "this copy of published transactions is damaged. Remove it to go on; a rollback would then lose them");
+    return dsdn_small_file_read(pool->options.io, &spill_file, path_of(pool, last, path), file, error);
 }
 
 /* ---- what stays in memory ---- */
@@ -204,7 +200,6 @@ static int spill_published(struct dsdn_pool *pool, uint64_t settled, struct dsdn
 {
     struct dsdn_buffer file = {0};
     char path[PATH_MAX];
-    uint8_t crc[CRC_LEN];
     uint64_t last = 0;
     int rc = DSDN_OK;
     for (const struct pool_entry *entry = pool->entries.taken.first; !rc && entry; entry = entry->next) {
@@ -213,10 +208,9 @@ static int spill_published(struct dsdn_pool *pool, uint64_t settled, struct dsdn
         rc = add_record(&file, entry, error);
     }
     assert(!pool->ledger->spills.newest || pool->ledger->spills.newest->last < last);
-    dsdn_store32(crc, dsdn_crc32c(0, file.bytes, file.len));
-    if (!rc) rc = dsdn_buffer_add(&file, crc, sizeof crc, error);
     if (!rc)
-        rc = dsdn_io_write_file(pool->options.io, path_of(pool, last, path), file.bytes, file.len, error);
+        rc = dsdn_small_file_write(pool->options.io, &spill_file, path_of(pool, last, path), file.bytes,
+                                   file.len, error);
     if (!rc) rc = adopt(pool, last, &file, error);
     dsdn_buffer_free(&file);
     return rc;

@@ -6,17 +6,15 @@
  * ignored. */
 #include "statemachine/final.h"
 
-#include "log/hash.h"
 #include "log/sequencer_final.h"
+#include "log/small_file.h"
 #include "statemachine/follow/follow_internal.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { CRC_LEN = 4, FILE_MAX = 1 << 30 };
-
-static const char point_magic[8] = {'D', 'S', 'D', 'N', 'F', 'I', 'N', '1'};
+enum { FILE_MAX = 1 << 30 };
 
 struct saved_point {
     char magic[8];
@@ -107,11 +105,17 @@ static void point_path(const struct dsdn_follow *f, char out[FOLLOW_PATH + 64])
     (void)snprintf(out, FOLLOW_PATH + 64, "%s/final", f->dir);
 }
 
+static const struct dsdn_small_file point_file = {.what = "the restart point",
+                                                  .remedy = "it is rebuilt from the last settled batch",
+                                                  .magic = "DSDNFIN1",
+                                                  .len = sizeof(struct saved_point),
+                                                  .len_max = FILE_MAX};
+
 static uint64_t length_of(const struct saved_point *p)
 {
     return sizeof *p + (p->next - p->first) * sizeof(struct saved_batch) +
            (uint64_t)p->era_cnt * sizeof(struct saved_era) +
-           (uint64_t)p->seen_cnt * sizeof(struct follow_seen) + CRC_LEN;
+           (uint64_t)p->seen_cnt * sizeof(struct follow_seen);
 }
 
 static struct saved_batch *batches_of(struct saved_point *p)
@@ -155,7 +159,7 @@ static int write_point(const struct dsdn_follow *f, uint64_t next, uint64_t othe
     char path[FOLLOW_PATH + 64];
     struct saved_point head = {
         .first = f->root.next, .next = next, .others_from = others_from, .cursor = f->settled_cursor};
-    memcpy(head.magic, point_magic, sizeof point_magic);
+    memcpy(head.magic, point_file.magic, sizeof head.magic);
     while (head.era_cnt < f->era_cnt && f->eras[head.era_cnt].next < next) head.era_cnt++;
     for (size_t i = f->seen_first; i < f->seen_end && f->seen[i].sequence < next; i++) head.seen_cnt++;
     const size_t len = (size_t)length_of(&head);
@@ -163,9 +167,8 @@ static int write_point(const struct dsdn_follow *f, uint64_t next, uint64_t othe
     if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the restart point");
     *p = head;
     fill_point(f, p);
-    dsdn_store32((uint8_t *)p + len - CRC_LEN, dsdn_crc32c(0, (const uint8_t *)p, len - CRC_LEN));
     point_path(f, path);
-    const int rc = dsdn_io_write_file(f->io, path, p, len, error);
+    const int rc = dsdn_small_file_write(f->io, &point_file, path, p, len, error);
     free(p);
     return rc;
 }
@@ -194,14 +197,6 @@ int dsdn_follow_save_restart_point(struct dsdn_follow *f, uint64_t limit, struct
 
 /* ---- restarting ---- */
 
-static bool is_whole(const struct saved_point *p, size_t len)
-{
-    const uint8_t *bytes = (const uint8_t *)p;
-    return len > sizeof *p && memcmp(p->magic, point_magic, sizeof point_magic) == 0 &&
-           dsdn_load32(bytes + len - CRC_LEN) == dsdn_crc32c(0, bytes, len - CRC_LEN) &&
-           p->next - p->first < len && length_of(p) == len;
-}
-
 static bool continues_root(const struct dsdn_follow *f, struct saved_point *p)
 {
     struct dsdn_header header;
@@ -214,18 +209,25 @@ static bool continues_root(const struct dsdn_follow *f, struct saved_point *p)
 struct saved_point *dsdn_follow_read_point(struct dsdn_follow *f)
 {
     char path[FOLLOW_PATH + 64];
-    uint8_t *bytes = NULL;
-    size_t len = 0;
+    struct dsdn_buffer content;
     if (!f->primary || f->guided || f->options.recheck || f->engine) return NULL;
     point_path(f, path);
-    if (dsdn_io_read_file(f->io, path, FILE_MAX, &bytes, &len, NULL)) return NULL;
-    struct saved_point *p = (void *)bytes;
-    if (!is_whole(p, len) || !continues_root(f, p)) {
+    int rc = dsdn_small_file_read(f->io, &point_file, path, &content, &f->point_damage);
+    struct saved_point *p = (void *)content.bytes;
+    if (!rc && (p->next - p->first >= content.len || length_of(p) != content.len))
+        rc = dsdn_small_file_damaged(&point_file, path, &f->point_damage);
+    f->point_damage.code = rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    if (rc || !continues_root(f, p)) {
         free(p);
         return NULL;
     }
     f->restart_point = p->next;
     return p;
+}
+
+const struct dsdn_error *dsdn_follow_restart_point_damage(const struct dsdn_follow *f)
+{
+    return f->point_damage.code ? &f->point_damage : NULL;
 }
 
 bool dsdn_follow_restore_point(struct dsdn_follow *f, struct saved_point *p)

@@ -20,7 +20,6 @@ enum {
     FOLLOW_SYNC_BYTES = 16 << 20,
     FOLLOW_CHECKPOINTS = 2, /* settled ones that are kept */
     FOLLOW_CHECKPOINT_SMALL = 64 << 20,
-    FOLLOW_RECORD = 124, /* bytes of DIR/follow */
     FOLLOW_PATH = 4096
 };
 
@@ -155,6 +154,7 @@ struct dsdn_follow {
 
     uint64_t final;         /* statemachine/final.h; it may lag behind root.next */
     uint64_t restart_point; /* the one in DIR/final; 0: none */
+    struct dsdn_error point_damage; /* why that file could not be read */
     uint64_t restart_bytes; /* of dsdn_follow_checkpoint_for_restarts */
 };
 

@@ -3,6 +3,7 @@
  * 88 eff u64 96 origin_height u64  104 origin_lag_max u64  112 fork_window u64  120 CRC32C u32 over bytes [0,
  * 120) */
 #include "log/hash.h"
+#include "log/small_file.h"
 #include "log/trim.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/follow/follow_internal.h"
@@ -14,7 +15,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const char record_magic[8] = {'D', 'S', 'D', 'N', 'F', 'O', 'L', '1'};
+enum { RECORD_LEN = 120 }; /* of DIR/follow */
+
+static const struct dsdn_small_file record_file = {
+    .what = "the record of the last final batch",
+    .remedy = "remove it to have all heights read again",
+    .magic = "DSDNFOL1",
+    .len = RECORD_LEN};
 
 /* ---- paths ---- */
 
@@ -42,9 +49,9 @@ void dsdn_follow_checkpoint_path(const struct dsdn_follow *f, char out[FOLLOW_PA
 int dsdn_settled_write(const struct dsdn_io *io, const char *dir, const uint8_t genesis[32], uint64_t start,
                        const struct dsdn_fork_root *root, struct dsdn_error *error)
 {
-    uint8_t bytes[FOLLOW_RECORD];
+    uint8_t bytes[RECORD_LEN];
     char path[FOLLOW_PATH + 64];
-    memcpy(bytes, record_magic, 8);
+    memcpy(bytes, record_file.magic, 8);
     memcpy(bytes + 8, genesis, 32);
     dsdn_store64(bytes + 40, start);
     dsdn_store64(bytes + 48, root->next);
@@ -53,9 +60,8 @@ int dsdn_settled_write(const struct dsdn_io *io, const char *dir, const uint8_t 
     dsdn_store64(bytes + 96, root->origin_height);
     dsdn_store64(bytes + 104, root->limits.origin_lag_max);
     dsdn_store64(bytes + 112, root->limits.fork_window);
-    dsdn_store32(bytes + 120, dsdn_crc32c(0, bytes, 120));
     (void)snprintf(path, sizeof path, "%s/follow", dir);
-    return dsdn_io_write_file(io, path, bytes, sizeof bytes, error);
+    return dsdn_small_file_write(io, &record_file, path, bytes, sizeof bytes, error);
 }
 
 int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error)
@@ -69,53 +75,34 @@ int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error)
     return rc;
 }
 
-static bool record_is_whole(const uint8_t *bytes, size_t len)
-{
-    return len == FOLLOW_RECORD && memcmp(bytes, record_magic, 8) == 0 && dsdn_load32(bytes + 120) == dsdn_crc32c(0, bytes, 120);
-}
-
 int dsdn_settled_read(const char *dir, uint64_t *next, struct dsdn_error *error)
 {
     char path[FOLLOW_PATH + 64];
-    uint8_t *bytes = NULL;
-    size_t len = 0;
-    *next = 0;
+    uint8_t bytes[RECORD_LEN];
     snprintf(path, sizeof path, "%s/follow", dir);
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, 4096, &bytes, &len, error);
-    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-    if (record_is_whole(bytes, len))
-        *next = dsdn_load64(bytes + 48);
-    else
-        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0, "the record of the last final batch is damaged");
-    free(bytes);
-    return rc;
+    const int rc = dsdn_small_file_read_into(&dsdn_io_system, &record_file, path, bytes, error);
+    *next = rc ? 0 : dsdn_load64(bytes + 48);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
 /* NOT_FOUND when there is none; CHECKSUM when it is damaged. */
 static int record_read(struct dsdn_follow *f, struct dsdn_error *error)
 {
     char path[FOLLOW_PATH + 64];
-    uint8_t *bytes = NULL;
-    size_t len = 0;
+    uint8_t bytes[RECORD_LEN];
     path_of(f, path, "follow");
-    int rc = dsdn_io_read_file(f->io, path, 4096, &bytes, &len, error);
+    const int rc = dsdn_small_file_read_into(f->io, &record_file, path, bytes, error);
     if (rc) return rc;
-    if (!record_is_whole(bytes, len)) {
-        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0, "the record of the last final batch is damaged");
-    } else if (!dsdn_equal32(bytes + 8, f->genesis.hash)) {
-        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, 8, "the record of the last final batch belongs to a "
-                                                                "different network");
-    } else {
-        f->start = dsdn_load64(bytes + 40);
-        f->root = (struct dsdn_fork_root){
-            .next = dsdn_load64(bytes + 48),
-            .eff = dsdn_load64(bytes + 88),
-            .origin_height = dsdn_load64(bytes + 96),
-            .limits = {.origin_lag_max = dsdn_load64(bytes + 104), .fork_window = dsdn_load64(bytes + 112)}};
-        memcpy(f->root.hash, bytes + 56, 32);
-    }
-    free(bytes);
-    return rc;
+    if (!dsdn_equal32(bytes + 8, f->genesis.hash))
+        return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, 8, "the record of the last final batch belongs to a different network");
+    f->start = dsdn_load64(bytes + 40);
+    f->root = (struct dsdn_fork_root){
+        .next = dsdn_load64(bytes + 48),
+        .eff = dsdn_load64(bytes + 88),
+        .origin_height = dsdn_load64(bytes + 96),
+        .limits = {.origin_lag_max = dsdn_load64(bytes + 104), .fork_window = dsdn_load64(bytes + 112)}};
+    memcpy(f->root.hash, bytes + 56, 32);
+    return DSDN_OK;
 }
 
 /* ---- checkpoints ---- */

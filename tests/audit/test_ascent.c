@@ -32,7 +32,7 @@ static int read_heights(uint64_t from, uint64_t to, uint8_t branch)
 static uint64_t saved_trust(void)
 {
     struct trust saved;
-    assert_int_equal(trust_file_load("followed", &saved), TRUST_FILE_READ);
+    assert_int_equal(trust_file_load("followed", &saved, NULL), TRUST_FILE_READ);
     return saved.anchor.kind ? saved.anchor.header.height - start : 0;
 }
 
@@ -70,6 +70,9 @@ static void a_damaged_record_is_not_built_upon(void **state)
     assert_int_equal(begin_run(10, HONEST), DSDN_OK);
     ascent_close(&ascent);
     flip("followed/ascent", 48);
+    assert_int_equal(begin_run(10, HONEST), DSDN_E_CHECKSUM);
+    flip("followed/ascent", 48);
+    flip("followed/trust", 48);
     assert_int_equal(begin_run(10, HONEST), DSDN_E_CHECKSUM);
 }
 

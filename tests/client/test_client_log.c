@@ -192,6 +192,11 @@ static void the_bound_of_a_home_only_rises(void **unused)
         assert_int_equal(seen_load(dir.text, network).time_ms, states[i].is_older ? before.time_ms : states[i].head.time_ms);
     }
     assert_int_equal(seen_load(dir.text, another).batch_cnt, 0);
+    assert_int_equal(seen_check(dir.text, NULL), DSDN_OK);
+    assert_int_equal(truncate(sub(&dir, SEEN_FILE).text, 10), 0);
+    assert_int_equal(seen_check(dir.text, NULL), DSDN_E_CHECKSUM);
+    seen_raise(dir.text, network, &states[0].head);
+    assert_int_equal(seen_check(dir.text, NULL), DSDN_OK);
     scratch_remove(&dir);
 
     begin((struct situation){.behind = false}); /* the primary works, but may lack what the quorum has certified */

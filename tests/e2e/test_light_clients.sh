@@ -189,6 +189,11 @@ reads b
 ! file_has "minutes old" err || fail "a home went back to an older root"
 stop old
 
+# ---- a damaged list of validators is not replaced by the first ones ----
+flip b/validators 60
+refuses 4 "the list of trusted validators is damaged" dsdn ls --home b
+flip b/validators 60
+
 # ---- former validators sign another state ----
 server forger honest -3600 0
 new_home away "$first"

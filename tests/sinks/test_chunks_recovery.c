@@ -394,7 +394,7 @@ static void an_identity_needs_its_length_and_magic(void **state)
     for (int i = 0; i < 3; i++) {
         flip(sub(&w.dir, "store.id"), i == 2 ? 7 : 100);
         write_zeros(sub(&w.dir, "store.id"), lengths[i]);
-        assert_int_equal(dsdn_chunks_open(w.dir.text, &w.options, &w.s, NULL, NULL), DSDN_E_FORMAT);
+        assert_int_equal(dsdn_chunks_open(w.dir.text, &w.options, &w.s, NULL, NULL), DSDN_E_CHECKSUM);
     }
 }
 

@@ -193,6 +193,7 @@ static void without_its_files_a_restart_begins_at_the_settled_point(void **state
         need(dsdn_follow_save_restart_point(fol.f, UINT64_MAX, &error));
         assert_int_equal(truncate(sub(&fol.dir, files[i]).text, 300), 0);
         fol_restart(&fol);
+        assert_int_equal(dsdn_follow_restart_point_damage(fol.f) != NULL, i == 0);
         assert_int_equal(fol.next, 0);
     }
     fol_read(&fol, 110);

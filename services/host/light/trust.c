@@ -6,7 +6,7 @@
 
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/ticket.h"
-#include "log/hash.h"
+#include "log/small_file.h"
 #include "services/host/join_fetch.h"
 #include "services/host/tickets.h"
 
@@ -24,37 +24,38 @@ static const char *path_of(const char *dir, const char *name, char path[PATH_CAP
     return path;
 }
 
-static bool decode(struct dsdn_view file, const uint8_t genesis[32], struct trust *t)
+static const struct dsdn_small_file validators_file = {
+    .what = "the list of trusted validators",
+    .remedy = "remove it, and join again with a recent ticket",
+    .len = 32 + sizeof(struct position),
+    .len_max = FILE_MAX,
+    .checksum = DSDN_CHECKSUM_SHA256};
+
+/* NOT_FOUND: it has no validators of this network. */
+static int decode(struct dsdn_view content, const uint8_t genesis[32], struct trust *t, struct dsdn_error *error)
 {
-    uint8_t hash[32];
-    if (file.len < sizeof hash) return false;
-    struct bytes_in in = rows_in((struct dsdn_view){file.bytes, file.len - sizeof hash});
-    dsdn_sha256(file.bytes, file.len - sizeof hash, hash);
+    struct bytes_in in = rows_in(content);
     bytes_get(&in, t->signers.genesis, 32);
     bytes_get(&in, &t->at, sizeof t->at);
     t->signers.cnt = (uint32_t)((size_t)(in.end - in.at) / sizeof *t->signers.validators);
-    if (in.failed || !t->signers.cnt || !dsdn_equal32(hash, file.bytes + file.len - sizeof hash) ||
-        !dsdn_equal32(t->signers.genesis, genesis))
-        return false;
+    if (!t->signers.cnt || !dsdn_equal32(t->signers.genesis, genesis)) return DSDN_E_NOT_FOUND;
     t->signers.validators = calloc(t->signers.cnt, sizeof *t->signers.validators);
-    if (t->signers.validators)
-        bytes_get(&in, t->signers.validators, t->signers.cnt * sizeof *t->signers.validators);
+    if (!t->signers.validators) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the trusted validators");
+    bytes_get(&in, t->signers.validators, t->signers.cnt * sizeof *t->signers.validators);
     if (rows_more(&in)) t->unbonding_ms = bytes_get_number(&in, 8);
-    return t->signers.validators != NULL;
+    return DSDN_OK;
 }
 
-static bool load(const char *dir, const uint8_t genesis[32], struct trust *t)
+static int load(const char *dir, const uint8_t genesis[32], struct trust *t, struct dsdn_error *error)
 {
     char path[PATH_CAP];
-    uint8_t *bytes = NULL;
-    size_t len = 0;
+    struct dsdn_buffer content;
     struct trust found = {.at = {0, 0}};
-    bool loaded =
-        !dsdn_io_read_file(&dsdn_io_system, path_of(dir, "validators", path), FILE_MAX, &bytes, &len, NULL) &&
-        decode((struct dsdn_view){bytes, len}, genesis, &found);
-    free(bytes);
-    if (loaded) *t = found;
-    return loaded;
+    int rc = dsdn_small_file_read(&dsdn_io_system, &validators_file, path_of(dir, "validators", path), &content, error);
+    if (!rc) rc = decode((struct dsdn_view){content.bytes, content.len}, genesis, &found, error);
+    dsdn_buffer_free(&content);
+    if (!rc) *t = found;
+    return rc;
 }
 
 /* If it cannot be written, the next start begins with older validators. */
@@ -62,16 +63,13 @@ static void save(const char *dir, const struct trust *t)
 {
     char path[PATH_CAP];
     struct rows_out out = {.failed = false};
-    uint8_t hash[32];
     rows_put(&out, t->signers.genesis, 32);
     rows_put(&out, &t->at, sizeof t->at);
     rows_put(&out, t->signers.validators, t->signers.cnt * sizeof *t->signers.validators);
     rows_put_number(&out, t->unbonding_ms, 8);
-    dsdn_sha256(out.buffer.bytes, out.buffer.len, hash);
-    rows_put(&out, hash, sizeof hash);
     if (!out.failed)
-        (void)dsdn_io_write_file(&dsdn_io_system, path_of(dir, "validators", path), out.buffer.bytes,
-                                 out.buffer.len, NULL);
+        (void)dsdn_small_file_write(&dsdn_io_system, &validators_file, path_of(dir, "validators", path), out.buffer.bytes,
+                                    out.buffer.len, NULL);
     rows_free(&out);
 }
 
@@ -97,9 +95,9 @@ void light_remember(const struct follower *f, const char *dir)
     if (!f->options.p2p || (f->light ? light_behind(f->light) : !f->follow) || light_check(f, NULL)) return;
     const struct dsdn_state *s = follower_state(f);
     struct trust now = {.at = position_of(dsdn_head(s))}, saved = {.at = {0, 0}};
-    if (rows_offered(s) && (!load(dir, f->genesis.hash, &saved) || is_before(saved.at, now.at)) &&
-        !trust_of(s, &now, NULL))
-        save(dir, &now);
+    if (!rows_offered(s)) return;
+    const int rc = load(dir, f->genesis.hash, &saved, NULL); /* damage stays, for trust_open to report */
+    if ((rc ? rc == DSDN_E_NOT_FOUND : is_before(saved.at, now.at)) && !trust_of(s, &now, NULL)) save(dir, &now);
     dsdn_signers_free(&now.signers);
     dsdn_signers_free(&saved.signers);
 }
@@ -131,11 +129,14 @@ int trust_open(struct light *l, struct dsdn_error *error)
     const struct join_start *start = &l->follower->options.start;
     struct join_need need = {.log_end = 0};
     l->bound.seen = seen_load(l->options.dir, l->follower->genesis.hash);
-    l->remembered = load(l->options.dir, l->follower->genesis.hash, &l->trust);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = load(l->options.dir, l->follower->genesis.hash, &l->trust, &why);
+    if (rc && rc != DSDN_E_NOT_FOUND) return dsdn_fail_at(error, rc, why.file, why.offset, "%s", why.message);
+    l->remembered = !rc;
     if (start->signers && (!l->remembered || l->trust.at.time_ms < start->signers->time_ms))
         return trust_ticket(l, start->signers, error);
     if (l->remembered) return DSDN_OK;
-    int rc = dsdn_signers_of(dsdn_engine_state(l->genesis), &need.signers, error);
+    rc = dsdn_signers_of(dsdn_engine_state(l->genesis), &need.signers, error);
     if (!rc && start->validator_cnt)
         rc = join_need_validators(&need, start->validators, start->validator_cnt, error);
     l->trust.signers = need.signers;

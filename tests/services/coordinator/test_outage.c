@@ -582,6 +582,7 @@ static void a_restart_waits_for_the_height_that_has_the_backlog(void **state)
 
     spew(sub(&dir, "reconciled").text, (const uint8_t *)"damaged file", 12);
     assert_int_equal(open_anew(), 0);
+    assert_non_null(strstr(world.said, "reconciled: the record of the batches that Celestia has is damaged"));
     pass(1);
     assert_int_equal(outage_post(&c, blobs, &error), 2);
 }

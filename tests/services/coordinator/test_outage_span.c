@@ -275,6 +275,8 @@ static void files(void **state)
     bytes[len - 5] ^= 1;
     spew(seen.text, bytes, len);
     free(bytes);
+    assert_int_equal(recovery_open(&c, NULL), DSDN_E_CHECKSUM);
+    assert_int_equal(unlink(seen.text), 0);
     log_is.durable = log_is.settled = 3;
     start();
     assert_true(!begins() && recovery_file(&c.recovery, path, sizeof path));
@@ -287,6 +289,8 @@ static void a_short_record_or_a_log_on_avail_gives_no_proof(void **state)
     begin("bqb");
     read_to(3);
     assert_int_equal(truncate(sub(&dir, "outages/seen").text, 10), 0);
+    assert_int_equal(recovery_open(&c, NULL), DSDN_E_CHECKSUM);
+    assert_int_equal(unlink(sub(&dir, "outages/seen").text), 0);
     start();
     c.genesis.event.da_chain_id = (struct dsdn_view){(const uint8_t *)"avail-1", 7};
     read_to(3);
@@ -321,8 +325,7 @@ static void any_change_of_the_checksum_is_noticed(void **unused)
     for (int high = 0; high < 2; high++) {
         dsdn_store32(bytes + len - 4, high ? UINT32_MAX : 0);
         spew(sub(&dir, "outages/seen").text, bytes, len);
-        start();
-        assert_int_equal(c.recovery.due.end, 0);
+        assert_int_equal(recovery_open(&c, NULL), DSDN_E_CHECKSUM);
     }
     free(bytes);
 }

@@ -34,6 +34,8 @@ static void debts_outlast_the_month_and_spending_does_not(void **unused)
         assert_int_equal(read_ledger_debt(&l, node)->owed, PAYMENT + 5);
         read_ledger_close(&l);
     }
+    assert_int_equal(truncate(file.text, 50), 0); /* it must not count as an unused budget */
+    assert_int_equal(read_ledger_open(&l, file.text, 0, NULL), DSDN_E_CHECKSUM);
     scratch_remove(&dir);
 }
 
