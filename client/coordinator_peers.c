@@ -34,11 +34,16 @@ int client_round_ask(struct dsdn *a, struct coordinator_round *round,
     return rc;
 }
 
+void client_round_seek(struct dsdn *a)
+{
+    discovery_insist(a->peers.p2p->discovery, ROLE_COORDINATOR, SEARCH_MS);
+}
+
 bool client_round_may_repeat(struct dsdn *a, const struct coordinator_round *round)
 {
     const struct p2p *p = a->peers.p2p;
     if (round->unsupported_cnt && round->unsupported_cnt >= beacons_coordinator_count(p->beacons))
         return false;
-    discovery_insist(p->discovery, ROLE_COORDINATOR, SEARCH_MS);
+    client_round_seek(a);
     return true;
 }

@@ -21,8 +21,11 @@ bool client_round_next(struct dsdn *a, struct coordinator_round *round);
 int client_round_ask(struct dsdn *a, struct coordinator_round *round,
                      const struct coordinator_request *request, struct dsdn_error *error);
 
-/* After a round without success.  False: no coordinator knows the request, so another round is of no use.
- * Otherwise the home now looks for the addresses of more. */
+/* After a round without success: the home looks for the addresses of more coordinators. */
+void client_round_seek(struct dsdn *a);
+
+/* The same, for a request that not all coordinators serve.  False: none does, so another round is of no use.
+ */
 bool client_round_may_repeat(struct dsdn *a, const struct coordinator_round *round);
 
 #endif

@@ -1,5 +1,5 @@
 /* witness_clock.h: the clock that a witness reports with each answer (docs/formats/witness.md), as Unix time
- * in seconds.  Witnesses of release 0.4.0 and before report 0, and its readers ignore the field. */
+ * in seconds. */
 #ifndef DSDN_LOG_WITNESS_CLOCK_H
 #define DSDN_LOG_WITNESS_CLOCK_H
 

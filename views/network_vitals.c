@@ -99,7 +99,7 @@ static void read_answer(struct network_view *v, struct network_member *m, const 
     if (is_vitals)
         read_vitals(v, m, vitals);
     else
-        network_member_set(m, HEALTH_UNKNOWN, "it answers, but does not report its health; it may run an older release");
+        network_member_set(m, HEALTH_UNKNOWN, "it answers, but does not report its health");
 }
 
 void network_view_read(struct network_view *v, struct network_member *m, struct dsdn_view document)

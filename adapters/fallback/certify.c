@@ -23,7 +23,7 @@ struct member {
     struct dsdn_certify_member seen;
     enum dsdn_witness_ask asked; /* 0: nothing is under way */
     uint64_t again_ms, lost_ms, asked_ms;
-    uint64_t clock_ms; /* its Unix time at seen.heard_ms; 0: it reports none */
+    uint64_t clock_ms; /* its Unix time at seen.heard_ms */
     uint64_t lacks; /* UINT64_MAX, or what it waits for and nobody has a certificate of */
     uint64_t compared_ms;       /* when its newest batch was asked for */
     uint64_t read_from, read_ms; /* what it was asked for last, and when; 0: nothing yet */
@@ -430,7 +430,7 @@ uint32_t dsdn_certify_agreeing(const struct dsdn_certify *c, const struct dsdn_s
         const struct member *m = find_present(c, set->members + 32 * i, now_ms);
         if (!m) continue;
         uint64_t own_ms = m->clock_ms + (now_ms - m->seen.heard_ms);
-        cnt += !m->clock_ms || (own_ms < time_ms ? time_ms - own_ms : own_ms - time_ms) <= DSDN_CLOCK_SLACK_MS;
+        cnt += (own_ms < time_ms ? time_ms - own_ms : own_ms - time_ms) <= DSDN_CLOCK_SLACK_MS;
     }
     return cnt;
 }

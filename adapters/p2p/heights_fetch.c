@@ -221,7 +221,7 @@ static struct height_span ask_for_range(struct peer_reader *r, struct swarm_peer
     while (to < limit && (recent || to - from + 1 < most) && is_missing(r, c, to + 1)) to++;
     /* Only its newest step is sure to be there. */
     uint32_t count = (uint32_t)(to - from + 1) + (to == last ? BEYOND_CLAIM : 0);
-    uint8_t kind = recent ? KIND_RECENT : is_far_behind(r, last - from) && !p->cannot_pack ? KIND_PACKED : KIND_PROOFS;
+    uint8_t kind = recent ? KIND_RECENT : is_far_behind(r, last - from) ? KIND_PACKED : KIND_PROOFS;
     begin(r, peer, (struct pull){.purpose = FOR_PROOFS, .kind = kind, .from = from, .to = to, .count = count});
     return (struct height_span){from, to};
 }
@@ -400,8 +400,7 @@ void fetch_response(struct peer_reader *r, struct swarm_peer *peer, const struct
     struct pull *t = &p->transfer;
     struct dsdn_da_counter *counter = &r->counters[(response->kind == KIND_PACKED ? KIND_PROOFS : response->kind) - KIND_RECENT];
     if (!t->purpose || t->kind != response->kind) return;
-    if (t->kind == KIND_PACKED && (response->status == SWARM_UNSUPPORTED || response->status == SWARM_REFUSED)) {
-        p->cannot_pack = response->status == SWARM_UNSUPPORTED; /* an earlier release */
+    if (t->kind == KIND_PACKED && response->status == SWARM_REFUSED) {
         t->kind = KIND_PROOFS;
         send_request(r, peer);
         return;

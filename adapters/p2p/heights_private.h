@@ -74,7 +74,6 @@ struct heights_peer {
     uint32_t failures;
     bool has_delivered, was_reported;
     bool sent_past; /* proofs, to the reader heights.past */
-    bool cannot_pack; /* it does not know KIND_PACKED */
     uint64_t agrees_to; /* it has shown our header of this height */
 };
 

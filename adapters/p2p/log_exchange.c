@@ -7,7 +7,6 @@
 #include <zstd.h>
 
 enum {
-    KIND_PUBLISHED_PACKED = 0x37,
     REQUEST_LEN = 12,
     PUBLISHED_REQUEST_LEN = 16,
     PACKED_PIECE_MAX = ZSTD_COMPRESSBOUND(PUBLISHED_PIECE),
@@ -20,11 +19,6 @@ enum {
 struct log_peer {
     bool failed;
     uint64_t retry_ms;
-
-    /* The last request for a piece, which is repeated if the peer does not know KIND_PUBLISHED_PACKED. */
-    uint8_t piece_request[PUBLISHED_REQUEST_LEN];
-    uint32_t piece_timeout_ms;
-    bool cannot_pack;
 };
 
 /* ---- serving ---- */
@@ -155,34 +149,24 @@ static void serve_piece(void *self, struct swarm_peer *peer, const struct swarm_
     uint8_t *piece = m->body.len == PUBLISHED_REQUEST_LEN ? malloc(PUBLISHED_PIECE) : NULL;
     size_t len = 0;
     const bool found = piece && x->read_published && x->read_published(x->self, dsdn_load64(m->body.bytes), dsdn_load64(m->body.bytes + 8), piece, &len);
-    if (found && m->kind == KIND_PUBLISHED_PACKED)
+    if (found)
         respond_packed(peer, m, (struct dsdn_view){piece, len});
     else
-        swarm_respond(peer, m->kind, m->request, found ? SWARM_OK : piece ? SWARM_NOT_FOUND : SWARM_REFUSED, (struct dsdn_view){piece, found ? len : 0});
+        swarm_respond(peer, m->kind, m->request, piece ? SWARM_NOT_FOUND : SWARM_REFUSED, (struct dsdn_view){NULL, 0});
     free(piece);
-}
-
-static void request_piece(struct log_exchange *x, struct swarm_peer *peer)
-{
-    const struct log_peer *p = swarm_state(peer, &log_protocol);
-    const struct dsdn_view body = {p->piece_request, sizeof p->piece_request};
-    const uint8_t kind = p->cannot_pack ? KIND_PUBLISHED : KIND_PUBLISHED_PACKED;
-    x->piece_state = swarm_request(peer, kind, body, p->piece_timeout_ms, 0) ? LOG_RUNNING : LOG_FAILED;
 }
 
 void log_ask_published(struct log_exchange *x, struct swarm_peer *peer, uint64_t next, uint64_t offset, uint32_t timeout_ms)
 {
-    struct log_peer *p = swarm_state(peer, &log_protocol);
+    uint8_t body[PUBLISHED_REQUEST_LEN];
     x->piece.len = 0;
-    dsdn_store64(p->piece_request, next);
-    dsdn_store64(p->piece_request + 8, offset);
-    p->piece_timeout_ms = timeout_ms;
-    request_piece(x, peer);
+    dsdn_store64(body, next);
+    dsdn_store64(body + 8, offset);
+    x->piece_state = swarm_request(peer, KIND_PUBLISHED, (struct dsdn_view){body, sizeof body}, timeout_ms, 0) ? LOG_RUNNING : LOG_FAILED;
 }
 
 static bool read_piece(const struct swarm_response *r, struct dsdn_buffer *piece)
 {
-    if (r->kind == KIND_PUBLISHED) return !r->body.len || !dsdn_buffer_add(piece, r->body.bytes, r->body.len, NULL);
     if (dsdn_buffer_reserve(piece, PUBLISHED_PIECE, NULL)) return false;
     const size_t len = ZSTD_decompress(piece->bytes, PUBLISHED_PIECE, r->body.bytes, r->body.len);
     piece->len = ZSTD_isError(len) ? 0 : len;
@@ -192,13 +176,8 @@ static bool read_piece(const struct swarm_response *r, struct dsdn_buffer *piece
 static void take_piece(void *self, struct swarm_peer *peer, const struct swarm_response *r)
 {
     struct log_exchange *x = self;
-    struct log_peer *p = swarm_state(peer, &log_protocol);
-    if (r->kind == KIND_PUBLISHED_PACKED && r->status == SWARM_UNSUPPORTED) { /* an earlier release */
-        p->cannot_pack = true;
-        request_piece(x, peer);
-    } else {
-        x->piece_state = r->status == SWARM_OK && read_piece(r, &x->piece) ? LOG_COMPLETE : LOG_FAILED;
-    }
+    (void)peer;
+    x->piece_state = r->status == SWARM_OK && read_piece(r, &x->piece) ? LOG_COMPLETE : LOG_FAILED;
 }
 
 /* ---- the protocol ---- */
@@ -214,8 +193,7 @@ static void on_response(void *self, struct swarm_peer *peer, const struct swarm_
 }
 
 static const struct swarm_kind kinds[] = {{KIND_LOG, LANE_BULK, REQUEST_LEN, RESPONSE_MAX, true},
-                                          {KIND_PUBLISHED, LANE_BULK, PUBLISHED_REQUEST_LEN, PUBLISHED_PIECE, true},
-                                          {KIND_PUBLISHED_PACKED, LANE_BULK, PUBLISHED_REQUEST_LEN, PACKED_PIECE_MAX, true},
+                                          {KIND_PUBLISHED, LANE_BULK, PUBLISHED_REQUEST_LEN, PACKED_PIECE_MAX, true},
                                           {0, LANE_CONTROL, 0, 0, false}};
 
 const struct swarm_protocol log_protocol = {

@@ -10,7 +10,7 @@
 #include "adapters/p2p/swarm.h"
 #include "log/source.h"
 
-enum { KIND_LOG = 0x35, KIND_PUBLISHED = 0x36, PUBLISHED_PIECE = 512 << 10 };
+enum { KIND_LOG = 0x35, KIND_PUBLISHED = 0x37, PUBLISHED_PIECE = 512 << 10 };
 
 enum log_download_state { LOG_IDLE, LOG_RUNNING, LOG_COMPLETE, LOG_FAILED };
 

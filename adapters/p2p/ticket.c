@@ -48,7 +48,6 @@ static size_t encode(const struct ticket *t, uint8_t bytes[CONTENT_MAX])
     return (size_t)(at - bytes);
 }
 
-/* They come last, where release 0.2.0 ignores them. */
 static uint8_t *put_signers(uint8_t *at, const struct ticket_signers *s)
 {
     if (s->cnt) at = word_put_number(word_put_number(word_put_number(at, s->batches, 8), s->time_ms, 8), s->cnt, 1);

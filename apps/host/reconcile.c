@@ -197,10 +197,9 @@ static int ask_release(struct invitee *v, struct wanted_host *h, uint64_t patien
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s stays in jail: %.*s", v->invitation.address,
                          (int)dsdn_shown((char *)v->answer.bytes + 4, v->answer.len - 4),
                          v->answer.bytes + 4);
-    return dsdn_fail(
-        error, DSDN_E_INCOMPLETE, "%s stays in jail: %s", v->invitation.address,
-        h->answers ? "its release does not know this request; upgrade it, or run `dsdn unjail` with its key"
-                   : "it does not answer");
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s stays in jail: %s", v->invitation.address,
+                     h->answers ? "it does not answer this request; run `dsdn unjail` with its key"
+                                : "it does not answer");
 }
 
 static int observe_host(struct run *r, uint32_t host, struct dsdn_error *error)

@@ -16,7 +16,7 @@ enum {
 
 /* ---- evidence ---- */
 
-/* *is_complete: all have told their history, which release 0.3.0 does not. */
+/* *is_complete: all have told their history, which hosts on Avail do not. */
 static int survey(struct organizer *g, const uint8_t *host, bool *is_complete, struct dsdn_error *error)
 {
     struct network_view view = {.members = NULL};
@@ -107,7 +107,7 @@ static int confirm_protection(const struct wanted *w, const struct invitee *v, s
     if (is_complete)
         say("the network is protected again: every member does its duties, and serves the whole history");
     else
-        say("the host is replaced, but some members do not tell whether they have the history; upgrade them, and run this command again");
+        say("the host is replaced, but some members do not tell whether they have the history");
     return DSDN_OK;
 }
 
@@ -120,7 +120,7 @@ static int confirm_spare(const struct invitee *v, struct dsdn_error *error)
         say("%s is no spare, because there is a place for it: it is an active validator",
             v->invitation.address);
     else if (!is_complete)
-        say("the spare runs, but does not tell whether it has the history; upgrade it");
+        say("the spare runs, but does not tell whether it has the history");
     else
         say("the spare is ready, and has the whole history. After a loss, `dsdn-host replace LOST %s` promotes it at once",
             v->invitation.address);

@@ -52,7 +52,7 @@ static void note_service(void *self, const char *label)
     ((struct known *)self)->has_services = true;
 }
 
-/* Older peers cannot list a payer's rows. */
+/* Peers do not list the rows of a payer that has too many. */
 static void add_services(struct known *k)
 {
     const struct dsdn *a = k->client;

@@ -156,13 +156,9 @@ static int ask_peers(struct dsdn *a, struct wanted *w, struct dsdn_error *error)
         else if (!read_receipt(a, w, (struct dsdn_view){response->json, response->len}, &refused))
             return DSDN_OK;
     }
-    const bool may_repeat = client_round_may_repeat(a, &round);
+    client_round_seek(a);
     if (is_behind) return dsdn_fail(error, DSDN_E_AGAIN, "no coordinator can sign the receipt yet; try again later");
     if (refused.code) return client_fail(error, &refused);
-    if (round.unsupported_cnt)
-        return dsdn_fail(error, may_repeat ? DSDN_E_AGAIN : DSDN_E_INCOMPLETE,
-                         "the coordinators that answer run release 0.4.0 or earlier, and give receipts only over HTTP; "
-                         "pass the URL of one as --coordinator");
     return dsdn_fail(error, DSDN_E_AGAIN, "no coordinator can be reached; try again later, or pass the URL of one as --coordinator");
 }
 
@@ -177,7 +173,7 @@ static int ask_for_receipt(struct dsdn *a, struct wanted *w, struct dsdn_error *
     if (!rc || rc == DSDN_E_INTERRUPTED || !a->peers.p2p) return rc;
     const int peers_rc = ask_peers(a, w, &by_peers);
     if (!peers_rc) return DSDN_OK;
-    const bool urls_say_more = a->coordinators.cnt && (rc == DSDN_E_AGAIN || peers_rc == DSDN_E_INCOMPLETE);
+    const bool urls_say_more = a->coordinators.cnt && rc == DSDN_E_AGAIN;
     return urls_say_more && peers_rc != DSDN_E_INTERRUPTED ? rc : client_fail(error, &by_peers);
 }
 

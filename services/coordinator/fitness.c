@@ -143,7 +143,6 @@ void fitness_heard(struct fitness *f, const uint8_t key[32], struct dsdn_view re
     uint32_t place = place_of(f, key);
     if (place == f->other_cnt) return;
     struct other_host *other = &f->others[place];
-    /* Earlier releases respond with a URL, which leaves the abilities unknown. */
     if (response.len > PEERS_MAGIC_LEN && response.len <= RECORD_MAX)
         (void)dsdn_json_load(&json, response.bytes + PEERS_MAGIC_LEN, response.len - PEERS_MAGIC_LEN, NULL);
     other->heard_ms = clock_ticks();
@@ -178,7 +177,7 @@ static enum dsdn_presence link_to_validator(const struct coordinator *c, const u
     return dsdn_host_has_duty(host_state(&c->host), key, DSDN_CERTIFIES) ? DSDN_ABSENT : DSDN_UNCHECKED;
 }
 
-/* Earlier releases and separate validators give no record, and are judged by the link to them. */
+/* Separate validators give no record, and are judged by the link to them. */
 static enum dsdn_presence can(const void *self, const uint8_t key[32], enum dsdn_ability ability)
 {
     const struct coordinator *c = self;

@@ -589,7 +589,7 @@ struct remote_dates remote_dates(struct remote *r)
         .reader = key, .reads_per_day = read_days_average(r->options.rent_dir, key, payer_now(follower))};
     struct forecast f;
     if (renewal.on && !light_try_paid(follower, renewal.payer))
-        (void)light_try_table(follower, dsdn_TABLE_renewal, NULL); /* older peers can still show the services */
+        (void)light_try_table(follower, dsdn_TABLE_renewal, NULL); /* the table shows the services too */
     forecast_open(&f, follower, key, &hints);
     r->dates = dates_by(r, &f);
     uint64_t rows = dsdn_capped_sub(f.rows, FREE_ROWS);

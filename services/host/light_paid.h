@@ -4,8 +4,8 @@
 
 #include "services/host/follower.h"
 
-/* Adds the leases and the renewals of this payer to their tables.  False: no peer lists them, as is the case
- * with release 0.3.0.  It accepts any follower. */
+/* Adds the leases and the renewals of this payer to their tables.  False: no peer lists them, as when there
+ * are more than ROWS_PAID_MAX.  It accepts any follower. */
 bool light_try_paid(const struct follower *f, const uint8_t payer[32]);
 
 #endif

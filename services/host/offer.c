@@ -120,7 +120,7 @@ int offer_read(const struct offer_source *source, struct offer *offer, struct ds
     struct dsdn_http_request request = {.answer_max = INDEX_BYTES, .timeout_ms = INDEX_MS};
     int rc = get(source, "/network", request, &body, error);
     json_t *root = rc || !body.len ? NULL : json_loadb((const char *)body.bytes, body.len, 0, NULL);
-    if (rc == DSDN_E_NOT_FOUND) dsdn_fail(error, rc, "it has no /network: an older version, or not a coordinator");
+    if (rc == DSDN_E_NOT_FOUND) dsdn_fail(error, rc, "it has no /network, so it is not a coordinator");
     if (!rc && !parse_offer(root, offer))
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "the response to /network is not a coordinator's");
     json_decref(root);
@@ -205,7 +205,7 @@ static int fetch_genesis(const char *url, struct dsdn_buffer *text, struct dsdn_
     if (rc) return rc;
     rc = get(&(struct offer_source){.url = url}, path, request, text, &why);
     dsdn_http_shown(url, shown, sizeof shown);
-    const char *advice = rc == DSDN_E_NOT_FOUND ? "; check the URL and its path (older coordinators need --genesis FILE)" : "";
+    const char *advice = rc == DSDN_E_NOT_FOUND ? "; check the URL and its path" : "";
     return rc ? dsdn_fail(error, rc, "cannot get the genesis from %.150s: %s%s", shown, why.message, advice) : DSDN_OK;
 }
 

@@ -187,7 +187,6 @@ static int take_table(struct rows_facts *f, uint32_t table, struct bytes_in *in,
     return rc;
 }
 
-/* Release 0.2.0 sends none. */
 static int take_extras(struct rows_facts *f, struct bytes_in *in, struct dsdn_error *error)
 {
     int rc = DSDN_OK;

@@ -254,8 +254,6 @@ int rows_facts_fetch_nodes(struct rows_facts *f, struct dsdn_error *error)
     int rc = f->source->lists_nodes ? DSDN_E_TOO_LARGE : rows_facts_fetch_lean_nodes(f, error);
     if (rc != DSDN_E_TOO_LARGE || (rc = rows_facts_fetch_table(f, dsdn_TABLE_zone, error))) return rc;
     rc = rows_facts_ask(f, ROWS_NODES, (struct dsdn_view){f->roots.state, 0}, check_nodes, &(struct list_question){.facts = f}, error);
-    if (rc == DSDN_E_AGAIN && !f->source->lists_nodes)
-        return rows_facts_fetch_table(f, dsdn_TABLE_node, error); /* release 0.2.0 has no such list */
     if (rc && rc != DSDN_E_INCOMPLETE) return rc;
     f->nodes_listed = f->source->lists_nodes = true;
     return DSDN_OK;

@@ -102,13 +102,10 @@ bool service_status_decode(struct dsdn_view bytes, struct service_status *s)
     get_text(&in, s->waiting);
     get_text(&in, s->failure);
     get_text(&in, s->save_failure);
-    s->unhealthy[0] = s->lock_failure[0] = 0;
-    s->copied_ms = 0;
-    s->loss = (struct service_loss){.term = 0};
-    if (in.at == in.end) return !in.failed;
     get_text(&in, s->unhealthy);
     s->copied_ms = bytes_get_number(&in, 8);
     service_loss_get(&in, &s->loss);
+    s->lock_failure[0] = 0;
     if (in.at != in.end) get_text(&in, s->lock_failure);
     return !in.failed;
 }

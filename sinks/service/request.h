@@ -28,7 +28,7 @@ enum service_request {
     SERVICE_RESTART,  /* restarts the program.  The response is a service_status. */
     /* The active node. */
     SERVICE_CHANGES, /* a patch for the standby (chain.h) */
-    /* Anybody, also before the node has the service.  Release 0.4.0 refuses it.  The head adds a list of hosts
+    /* Anybody, also before the node has the service.  The head adds a list of hosts
      * (net/proxy/destinations.h).  The response is the byte 1 if the operator allows calls to all of them, and
      * otherwise 0 and the first that is not allowed.  The operator's own list may name private hosts, so it is
      * not sent. */
@@ -84,11 +84,9 @@ struct service_status {
     char waiting[SERVICE_TEXT_CAP];      /* what keeps it from serving or from standing by */
     char failure[SERVICE_TEXT_CAP];      /* why generation `failed` did not come up */
     char save_failure[SERVICE_TEXT_CAP]; /* why /data is not being saved */
-    /* Release 0.2.0 does not send these. */
     char unhealthy[SERVICE_TEXT_CAP]; /* why the last check has failed, or a worker does not run */
     uint64_t copied_ms;    /* the standby has /data as it was at this time of day; 0: not known */
     struct service_loss loss;
-    /* Release 0.3.0 does not send this. */
     char lock_failure[SERVICE_TEXT_CAP]; /* why new snapshots are not locked */
 };
 

@@ -344,7 +344,7 @@ static void present(void **state)
     dsdn_certify_free(c);
 }
 
-/* The first member's clock is right, the second's an hour ahead, and the third does not report one. */
+/* The first member's clock is right, the second's an hour ahead, and the third's is 0. */
 static void clocks(void **state)
 {
     const uint64_t time_ms = 1800000000000, clocks_ms[] = {time_ms, time_ms + 3600000, 0};
@@ -361,10 +361,10 @@ static void clocks(void **state)
         assert_int_equal(asks(i), DSDN_ASK_READ);
         dsdn_certify_take(c, i, frame, sizeof frame, now_ms);
     }
-    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms + 120000), 2);
-    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms + 120001), 1);
-    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms + 1, time_ms + 120001), 2);
-    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms - 120001), 1);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms + 120000), 1);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms + 120001), 0);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms + 1, time_ms + 120001), 1);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms - 120001), 0);
     dsdn_certify_free(c);
 }
 

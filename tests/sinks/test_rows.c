@@ -285,7 +285,7 @@ static void test_a_payers_leases_are_listed(void **state)
     assert_int_equal(w.caught, 1);
     assert_int_equal(seen->tables[dsdn_TABLE_lease].live_cnt, 2);
     assert_memory_equal(dsdn_lease_at(seen, 1)->payer, genesis.hash, 32);
-    w.down = true; /* as a server of an older release seems */
+    w.down = true;
     assert_false(rows_view_try_paid(&w.view, dsdn_lease_at(s, 0)->owner) || w.view.lost.code);
 }
 

@@ -69,7 +69,7 @@ static void success_needs_evidence(void **unused)
         {"'ready':false,'code':'POSTING'", READY, "1 coordinator is not ready", "POSTING"},
         {READY, NULL, "1 node is not ready", "10 minutes ago"},
         {READY ",'contacts_s':{'4e4e4e4e4e4e4e4e':40}", NULL, "no node can take", "40 seconds ago"},
-        {READY, "not JSON", "not known to be ready", "older release"},
+        {READY, "not JSON", "not known to be ready", "does not report its health"},
         {READY, "'ready':'yes'", "not known to be ready", "1 unknown"},
         {READY, READY ",'room_bytes':0", "no node can take", "room for only 0 B"},
         {READY, "'ready':false,'code':'X\\u001b','message':'a\\nb\\u009b','version':'\\u001b','wanted':-1", "1 node is not ready", "    X?: a?b??\n"},

@@ -107,8 +107,7 @@ static int read_answer(const struct dsdn_http_answer *a, const char *url, const 
     if (a->end != DSDN_HTTP_ANSWERED)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "%.80s: %s", url, dsdn_http_end_text(a->end));
     if (!is_signed(key, asked, body, a->body.len))
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "%.80s: not this space's gateway, or an older version",
-                         url);
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "%.80s: not this space's gateway", url);
     dsdn_text_init(&json, SPACE_HTTP_REPLY_MAX, 0);
     dsdn_text_put(&json, body + SIGNATURE_DIGITS + 1, a->body.len - SIGNATURE_DIGITS - 1);
     int rc = space_requests_read(&json, url, reply, error);

@@ -301,18 +301,16 @@ static void large_heights_are_asked_for_packed_sooner(void **state)
     }
 }
 
-static void a_peer_that_cannot_pack_is_asked_plainly(void **state)
+static void a_peer_that_refuses_to_pack_is_asked_plainly(void **state)
 {
-    for (int old = 0; old < 2; old++) {
-        start(0);
-        struct far *far = holder(NEXT + 2 * PACKED_BEHIND);
-        far_answer(far, far_next(far, KIND_PACKED), old ? SWARM_UNSUPPORTED : SWARM_REFUSED, NO_BODY);
-        assert_int_equal(status().withheld, 0);
-        serve(far, KIND_PROOFS, BODY(SIGNED(NEXT)));
-        assert_true(delivers(NEXT));
-        assert_due_in(far, old ? KIND_PROOFS : KIND_PACKED, 200);
-        stop(state);
-    }
+    start(0);
+    struct far *far = holder(NEXT + 2 * PACKED_BEHIND);
+    far_answer(far, far_next(far, KIND_PACKED), SWARM_REFUSED, NO_BODY);
+    assert_int_equal(status().withheld, 0);
+    serve(far, KIND_PROOFS, BODY(SIGNED(NEXT)));
+    assert_true(delivers(NEXT));
+    assert_due_in(far, KIND_PACKED, 200);
+    stop(state);
 }
 
 static void malformed_entries_are_banned(void **state)
@@ -514,7 +512,7 @@ int main(void)
         TEST(failures_double_the_pause_and_the_fifth_is_reported),
         TEST(a_reader_far_behind_asks_for_packed_proofs),
         TEST(large_heights_are_asked_for_packed_sooner),
-        TEST(a_peer_that_cannot_pack_is_asked_plainly),
+        TEST(a_peer_that_refuses_to_pack_is_asked_plainly),
         TEST(malformed_entries_are_banned),
         TEST(a_proof_is_continued_after_a_full_response),
         TEST(it_is_current_for_a_minute_or_while_the_log_is_complete),

@@ -1,5 +1,4 @@
-/* Pieces of published checkpoints, between this release and the one before (docs/formats/peers.md, "The
- * log"). */
+/* Pieces of published checkpoints (docs/formats/peers.md, "The log"). */
 #include "tests/support/heights_net.h"
 
 #include "adapters/p2p/log_exchange.h"
@@ -25,8 +24,7 @@ static enum log_download_state fetch(struct log_exchange *x, struct swarm_peer *
     return x->piece_state;
 }
 
-/* Returns how many bytes that took. */
-static uint64_t download_from(const struct swarm_protocol *protocol)
+static void a_checkpoint_travels_compressed(void **state)
 {
     static const uint64_t offsets[] = {0, PUBLISHED_PIECE, FILE_LEN};
     for (size_t i = 0; i < FILE_LEN; i++) file[i] = (uint8_t)(i % 251);
@@ -35,7 +33,7 @@ static uint64_t download_from(const struct swarm_protocol *protocol)
     struct peer_host *auditor = peer_net_add(net, "13.0.0.1", NULL);
     struct log_exchange serving = {.swarm = server->swarm, .read_published = read_published};
     struct log_exchange x = {.swarm = auditor->swarm};
-    assert_int_equal(swarm_add(server->swarm, protocol, &serving, NULL), DSDN_OK);
+    assert_int_equal(swarm_add(server->swarm, &log_protocol, &serving, NULL), DSDN_OK);
     assert_int_equal(swarm_add(auditor->swarm, &log_protocol, &x, NULL), DSDN_OK);
     struct swarm_peer *link = peer_net_link(auditor, server);
     for (size_t i = 0; i < 3; i++) {
@@ -44,31 +42,13 @@ static uint64_t download_from(const struct swarm_protocol *protocol)
         if (x.piece.len) assert_memory_equal(x.piece.bytes, file + offsets[i], x.piece.len);
     }
     assert_int_equal(fetch(&x, link, NEXT + 1, 0), LOG_FAILED);
-    const uint64_t received = link->received;
+    assert_in_range(link->received, 1, FILE_LEN / 10);
     log_download_end(&x);
-    (void)end(NULL);
-    return received;
-}
-
-static void a_checkpoint_travels_compressed(void **state)
-{
-    (void)state;
-    assert_in_range(download_from(&log_protocol), 1, FILE_LEN / 10);
-}
-
-static void a_peer_that_cannot_compress_sends_it_plainly(void **state)
-{
-    const struct swarm_kind kinds[] = {{KIND_PUBLISHED, LANE_BULK, 16, PUBLISHED_PIECE, true},
-                                       {0, LANE_CONTROL, 0, 0, false}};
-    struct swarm_protocol earlier = log_protocol;
-    (void)state;
-    earlier.kinds = kinds;
-    assert_true(download_from(&earlier) > FILE_LEN);
+    (void)end(state);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_checkpoint_travels_compressed),
-                                       cmocka_unit_test(a_peer_that_cannot_compress_sends_it_plainly)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_checkpoint_travels_compressed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
