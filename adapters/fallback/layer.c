@@ -144,6 +144,16 @@ int layer_ask(struct layer *l, uint32_t member, struct dsdn_view head, struct ds
     return rc;
 }
 
+/* A list has only addresses, and the log only keys.  An answer ties the two together by naming its validator, so it must have come
+ * over TLS with that key.  Whoever else answers can then speak only for a key that the log does not count. */
+static const char *why_not_taken(const struct dsdn_carry_in *in)
+{
+    struct dsdn_answered a;
+    if (in->what != DSDN_CARRY_ANSWER) return in->why;
+    if (dsdn_answered_decode(in->bytes.bytes, in->bytes.len, &a, NULL)) return NULL; /* the caller says what is wrong with it */
+    return dsdn_equal32(a.witness, in->key) ? NULL : "its TLS certificate is not that of the validator that answers";
+}
+
 static bool next_of_quorum(struct layer *l, uint32_t *member, struct dsdn_view *frame, const char **why)
 {
     while (dsdn_carry_next(l->carrier, &l->in)) {
@@ -152,7 +162,7 @@ static bool next_of_quorum(struct layer *l, uint32_t *member, struct dsdn_view *
         if (m->asked) {
             m->asked = false;
             *frame = l->in.bytes;
-            *why = l->in.what == DSDN_CARRY_ANSWER ? NULL : l->in.why;
+            *why = why_not_taken(&l->in);
             return true;
         }
         dsdn_carry_release(l->carrier, &l->in);

@@ -1,7 +1,7 @@
 /* layer.h: a fallback layer as whoever uses it sees it: members with addresses, to which frames go and from which frames
  * come (log/fallback_message.h).
  *
- *     quorum:HOST:PORT,HOST:PORT     validators, over TCP
+ *     quorum:HOST:PORT,HOST:PORT     validators, over TLS with their own keys
  *     emergency:URL                  the emergency store, over HTTP
  *
  * One thread.  One frame is under way to a member at a time. */

@@ -97,7 +97,7 @@ int dsdn_carry_ask_expecting(struct dsdn_carry *carrier, const char *address, co
 void dsdn_carry_cancel(struct dsdn_carry *carrier, uint64_t tag);
 
 enum dsdn_carry_what {
-    DSDN_CARRY_ANSWER, /* tag, bytes */
+    DSDN_CARRY_ANSWER, /* tag, key, bytes */
     DSDN_CARRY_LOST,   /* tag, why */
     DSDN_CARRY_REQUEST /* slot, from, bytes: one reply is due */
 };
@@ -107,6 +107,7 @@ struct dsdn_carry_in {
     uint64_t tag;
     uint32_t slot;          /* below `requests`; free again once it is replied to */
     uint64_t from;          /* who asks: dsdn_address_network */
+    uint8_t key[32];        /* who answers: the key of its TLS certificate */
     struct dsdn_view bytes; /* valid until release; may be read by any thread until then */
     const char *why;        /* valid until the next call of dsdn_carry_next */
     void *message;          /* the carrier's */

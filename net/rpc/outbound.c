@@ -59,6 +59,7 @@ static void end_call(struct call *call, struct dsdn_message *m, const char *why)
     call->event.in.what = m ? DSDN_CARRY_ANSWER : DSDN_CARRY_LOST;
     call->event.in.message = m;
     call->event.in.why = why;
+    if (m) memcpy(call->event.in.key, connection_remote(call->outbound->wire.connection)->key, 32);
     carrier_push(call->outbound->carrier, &call->event);
 }
 

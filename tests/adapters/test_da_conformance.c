@@ -5,6 +5,7 @@
 #include "adapters/fallback.h"
 #include "adapters/primary.h"
 #include "net/clock.h"
+#include "net/link/identity.h"
 #include "net/rpc/carrier.h"
 #include "net/server.h"
 #include "tests/support/devnet_util.h"
@@ -229,16 +230,22 @@ static void witnesses_run(void **state, struct witnesses *w)
 static void quorum(void **state)
 {
     struct witnesses *w = witnesses_start(net.member, MEMBERS);
+    struct identity *identities[MEMBERS];
     for (uint32_t i = 0; i < MEMBERS; i++) {
         struct dsdn_carry_options options = {.message_max = DSDN_WITNESS_FRAME_MAX, .requests = 4};
         size_t len = strlen(w->name);
         uint16_t port;
+        need(identity_new(&net.member[i], IDENTITY_NO_EXPIRY, &identities[i], &error));
+        options.identity = identities[i];
         need(dsdn_carry_new(&options, &w->carriers[i], &error));
         need(dsdn_carry_listen(w->carriers[i], "127.0.0.1:0", &port, &error));
         snprintf(w->name + len, sizeof w->name - len, "%s127.0.0.1:%u", i ? "," : "quorum:", port);
     }
     witnesses_run(state, w);
-    for (uint32_t i = 0; i < MEMBERS; i++) dsdn_carry_free(w->carriers[i]);
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        dsdn_carry_free(w->carriers[i]);
+        identity_free(identities[i]);
+    }
 }
 
 static void emergency(void **state)

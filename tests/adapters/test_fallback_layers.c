@@ -18,6 +18,7 @@ static struct member {
     uint8_t frame[2000];
     size_t frame_len; /* of the answer that waits */
     const char *lost;
+    bool is_intercepted; /* somebody on the path ends its TLS */
     uint32_t cancels;
 } members[MEMBERS];
 
@@ -58,6 +59,8 @@ bool __wrap_dsdn_carry_next(struct dsdn_carry *carrier, struct dsdn_carry_in *in
         if (!m->frame_len && !m->lost) continue;
         *in = (struct dsdn_carry_in){
             .what = m->lost ? DSDN_CARRY_LOST : DSDN_CARRY_ANSWER, .tag = (uint64_t)(m - members), .bytes = {m->frame, m->frame_len}, .why = m->lost};
+        memcpy(in->key, m->frame + 8, 32); /* the key that the answer names */
+        in->key[0] ^= m->is_intercepted;
         m->frame_len = m->asked.ask = 0;
         m->lost = NULL;
         return true;
@@ -330,6 +333,15 @@ static void a_member_that_lost_its_last_request_is_not_up(void **state)
     assert_string_equal(trouble_of(0), "connection refused");
 }
 
+static void an_answer_counts_only_over_tls_with_the_key_that_it_names(void **state)
+{
+    (void)state;
+    members[0].is_intercepted = true;
+    all_have(WANTED - 1);
+    assert_true(!dsdn_fallback_is_up(da, keys[0]) && dsdn_fallback_is_up(da, keys[1]));
+    assert_non_null(strstr(trouble_of(0), "TLS certificate"));
+}
+
 static void a_member_that_claims_batches_in_vain_does_not_raise_the_head(void **state)
 {
     (void)state;
@@ -592,6 +604,7 @@ int main(void)
         TEST(a_request_times_out_after_ten_seconds),
         TEST(reading_needs_one_member_and_posting_enough_signers),
         TEST(a_member_that_lost_its_last_request_is_not_up),
+        TEST(an_answer_counts_only_over_tls_with_the_key_that_it_names),
         TEST(a_member_that_claims_batches_in_vain_does_not_raise_the_head),
         TEST(the_status_shows_each_member),
         TEST(the_store_says_why_it_gave_no_answer),

@@ -37,9 +37,11 @@ is() { # NAME HOW: its line, from now on
 for name in c store; do
     is $name good
     [ $name = store ] && to=${port[http.store]} || to=${port[$name]}
-    bad_line "${line[$name]}" "$to" how.$name &
+    bad_line "${line[$name]}" "$to" how.$name $name.key &
     pid[line.$name]=$!
 done
+bad_line "${line[a]}" "${port[a]}" /dev/null &
+pid[line.a]=$!
 layers() { # PORT OF A, B, C, THE STORE
     echo "quorum:127.0.0.1:$1,127.0.0.1:$2,127.0.0.1:$3 emergency:http://127.0.0.1:$4/witness"
 }
@@ -123,6 +125,9 @@ for name in coordinator d; do
     kib=$(sed -n 's/^VmRSS:[^0-9]*\([0-9]*\).*/\1/p' "/proc/${pid[$name]}/status")
     [ "$kib" -lt 200000 ] || fail "$name has $kib KiB in memory"
 done
+
+# ---- somebody on the path who ends TLS cannot speak for a member
+refuses 2 "its TLS certificate is not that of the validator" dsdn-replay "quorum:127.0.0.1:${line[a]}" --genesis genesis.json
 
 # ---- other faults of a member, as dsdn-replay reports them
 wait "${pid[replay]}" || failed=1

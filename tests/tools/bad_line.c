@@ -1,6 +1,6 @@
 /* bad_line: stands before a program that listens, on this machine, and spoils what it answers.
  *
- *     bad_line PORT TARGET-PORT FILE
+ *     bad_line PORT TARGET-PORT FILE [KEY-FILE]
  *
  * FILE says how, and may say something else at any time:
  *     good         all passes
@@ -12,7 +12,9 @@
  *     refuses      HTTP: status 500
  *     endless      HTTP: a body without end
  *
- * It ends TLS with a key of its own and starts it again, so that it can read and change what follows. */
+ * It ends TLS and starts it again, so that it can read and change what follows.  With the key of the program behind it, it plays
+ * a faulty validator; with a key of its own, somebody on the path. */
+#include "log/key_file.h"
 #include "net/link/private.h"
 
 #include <arpa/inet.h>
@@ -168,7 +170,9 @@ static void *serve(void *socket_of_client)
 int main(int argc, char **argv)
 {
     int listener = socket(AF_INET, SOCK_STREAM, 0), yes = 1;
-    if (argc != 4 || dsdn_sign_self_test(NULL) || identity_new(NULL, IDENTITY_NO_EXPIRY, &identity, NULL)) return 1;
+    struct dsdn_sign_key key;
+    if (argc < 4 || argc > 5 || dsdn_sign_self_test(NULL) || (argv[4] && dsdn_key_file_load(argv[4], &key, NULL))) return 1;
+    if (identity_new(argv[4] ? &key : NULL, IDENTITY_NO_EXPIRY, &identity, NULL)) return 1;
     struct sockaddr_in at = here((uint16_t)atoi(argv[1]));
     target = (uint16_t)atoi(argv[2]);
     file = argv[3];

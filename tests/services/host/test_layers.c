@@ -5,6 +5,7 @@
 
 #include "net/clock.h"
 #include "services/host/fallback.h"
+#include "net/link/identity.h"
 #include "net/rpc/carrier.h"
 #include "tests/support/running_clock.h"
 
@@ -17,6 +18,7 @@ static struct member members[MEMBERS], own; /* own: the log and the certificates
 static struct dsdn_carry *carriers[MEMBERS];
 static struct dsdn_router router;
 static struct fallback fallback;
+static struct identity *identities[MEMBERS];
 static struct dsdn_buffer answer;
 static uint64_t now_ms;
 static struct dsdn_view wrapping; /* the certificate that a liar puts around his batch; empty: none */
@@ -42,6 +44,8 @@ static int begin(void **state)
         members[i] = (struct member){.key = &net.member[i]};
         fol_open(&members[i].fol, &net);
         member_start(&members[i]);
+        need(identity_new(members[i].key, IDENTITY_NO_EXPIRY, &identities[i], &error));
+        o.identity = identities[i];
         need(dsdn_carry_new(&o, &carriers[i], &error));
         need(dsdn_carry_listen(carriers[i], "127.0.0.1:0", &port, &error));
         snprintf(layers + len, sizeof layers - len, "%s127.0.0.1:%u", i ? "," : "", port);
@@ -56,6 +60,7 @@ static int end(void **state)
     fallback_close(&fallback);
     for (int i = 0; i < MEMBERS; i++) {
         dsdn_carry_free(carriers[i]);
+        identity_free(identities[i]);
         member_stop(&members[i]);
         fol_close(&members[i].fol);
     }

@@ -2,6 +2,7 @@
 #include "tests/simulator/platform/private.h"
 
 #include "net/address.h"
+#include "net/link/identity.h"
 #include "net/link/listener.h"
 #include "net/rpc/carrier.h"
 #include "net/rpc/services.h"
@@ -170,6 +171,7 @@ static void take_response(struct dsdn_carry *c, struct dsdn_carry_in *in)
     const struct call *call = (*link)->call;
     bool answered = call->end == CALL_ANSWERED && call->response_len <= c->options.message_max;
     *in = (struct dsdn_carry_in){.what = answered ? DSDN_CARRY_ANSWER : DSDN_CARRY_LOST, .tag = (*link)->tag};
+    memcpy(in->key, call->key, 32);
     if (answered)
         hand_over(in, call->response, call->response_len);
     else
@@ -254,6 +256,7 @@ uint8_t *dsdn_carry_room(struct dsdn_carry *c, uint32_t slot)
 void dsdn_carry_answer(struct dsdn_carry *c, uint32_t slot, struct dsdn_view bytes)
 {
     struct slot *s = &c->slots[slot];
+    if (c->options.identity) memcpy(s->call->key, identity_key(c->options.identity)->public_key, 32);
     if (bytes.len)
         call_respond(s->call, bytes.bytes, bytes.len);
     else

@@ -182,6 +182,7 @@ struct call {
     enum call_end end;
     bool delivered;
     unsigned status; /* HTTP */
+    uint8_t key[32]; /* RPC: of the identity that has answered */
     uint8_t *response;
     size_t response_len;
 
