@@ -6,10 +6,12 @@
 #include "client/files/upload.h"
 
 #include "roles/attestation/queries.h"
+#include "roles/book/queries.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/economy/queries.h"
+#include "roles/registry/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/storage/deposit.h"
 #include "roles/work/queries.h"
@@ -246,8 +248,9 @@ void client_job_close(struct job *j)
 struct takers {
     bool compute, kind, fit; /* there are nodes that compute; such programs; this one */
     bool attested;           /* one that fits also meets the minimum for attestation, if that applies */
+    bool current, unsold;    /* one of those has a valid certificate and binding; also a slot outside contracts */
     uint32_t memory_mb, cpu; /* the most that one of the second takes */
-    uint8_t operators;       /* of the third, without us, as many as it needs at most */
+    uint8_t operators;       /* of the last, without us, as many as it needs at most */
 };
 
 static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_workload *asks)
@@ -271,6 +274,10 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
         t.attested = true;
         const struct dsdn_row_node *node = dsdn_node_at(s, dsdn_node_find(s, w->node));
         const uint8_t *who = node->operator;
+        if (dsdn_gate_papers(node->tls_not_after, node->binding_expiry, agent_now(a))) continue;
+        t.current = true;
+        if (asks->replicas <= 1 && !dsdn_book_open_slots(s, w).slots) continue; /* a draw takes such a node too */
+        t.unsold = true;
         if (asks->replicas > 1 && node->unplaced) continue;
         bool counts = !(dsdn_chain_affinity(s, who, a->key.public_key) & related);
         for (uint8_t i = 0; i < t.operators && counts; i++) counts = !(dsdn_chain_affinity(s, who, seen[i]) & related);
@@ -279,9 +286,8 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
     return t;
 }
 
-int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
+int client_workload_taken(const struct dsdn_row_workload *asks, const struct dsdn *a, struct dsdn_error *error)
 {
-    const struct dsdn_row_workload *asks = &j->asks;
     struct takers t = find_takers(a, asks);
     if (t.operators >= asks->replicas) return DSDN_OK;
     if (!t.compute)
@@ -314,6 +320,12 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
     if (!t.attested)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "no node that could run it meets the network's minimum for attestation; `dsdn market workers --owner NODE` shows why");
+    if (!t.current)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "every node that could run it has an expired certificate or binding, which its operator must renew");
+    if (!t.unsold)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "every node that could run it has sold all its slots, for example to services.  Try again later; `dsdn market workers` "
+                         "lists the slots, and `dsdn run --local` needs no node");
     if (!t.operators)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
@@ -323,6 +335,11 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
         "it needs nodes of %u operators that are not affiliated with each other or with you, and there %s only %u.  Use "
         "--nodes %u",
         asks->replicas, t.operators == 1 ? "is" : "are", t.operators, t.operators);
+}
+
+int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
+{
+    return client_workload_taken(&j->asks, a, error);
 }
 
 /* ---- what it comes to ---- */

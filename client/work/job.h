@@ -130,6 +130,7 @@ int client_job_await_workers(const struct job *j, struct dsdn *a, const struct w
 
 /* client_job_taken: enough nodes would take it.  Otherwise INCOMPLETE, with what lacks and what to do. */
 int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error);
+int client_workload_taken(const struct dsdn_row_workload *asks, const struct dsdn *a, struct dsdn_error *error);
 
 /* Base units. */
 struct job_bill {

@@ -3,6 +3,7 @@
 #include "client/describe.h"
 #include "client/files/files.h"
 #include "client/work/draw.h"
+#include "client/work/job.h"
 #include "client/work/work_account.h"
 
 #include "log/typed.h"
@@ -187,9 +188,27 @@ static int explain_failure(const struct dsdn_state *s, const struct dsdn_row_wor
                                 : "The nodes may have been unable to fetch or start the image; try `dsdn image list` and `dsdn run --local`");
 }
 
+/* Why no node has a queued workload.  The text may be in `lack`. */
+static const char *why_queued(const struct dsdn *a, const struct dsdn_row_workload *w, struct dsdn_error *lack)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    if (w->pricing == DSDN_PRICING_AUCTION) return TR(a, "its auction has no winner yet");
+    if (dsdn_work_plan(s, w, agent_now(a), NULL) != DSDN_NO_ROW)
+        return TR(a, "a node qualifies, but the coordinator has not assigned it yet; see `dsdn network status`");
+    if (w->pricing == DSDN_PRICING_CONTRACT) return TR(a, "the node of its contract has no free slot, or is not active");
+    struct dsdn_row_workload asks = *w;
+    if (!asks.replicas) asks.replicas = 1;
+    if (dsdn_equal32(w->submitter, a->key.public_key) && client_workload_taken(&asks, a, lack)) return lack->message;
+    if (dsdn_work_drawn(s, w)) return TR(a, "too few of the nodes that were active at its submission qualify; cancel it, and run it again");
+    return TR(a, "every node that could run it has a full queue, or has just failed or declined it");
+}
+
 int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *error)
 {
-    uint64_t begun = clock_ticks();
+    enum { EXPLAIN_MS = 30000 }; /* an assignment takes a batch or two */
+    uint64_t begun = clock_ticks(), since = begun;
+    struct dsdn_error lack = DSDN_ERROR_INIT;
+    bool has_explained = false;
     int told = -1;
     for (;;) {
         const struct dsdn_state *s = follower_state(&a->follower);
@@ -203,11 +222,19 @@ int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsd
         const char *awaited = w->pricing == DSDN_PRICING_AUCTION ? TR(a, "waiting for bids")
                               : dsdn_work_only_refused(s, w)     ? TR(a, "a node has declined it, which costs nothing; waiting for another")
                                                                  : TR(a, "waiting for a node");
-        if (told != w->state) agent_info(a, "%s", queued ? awaited : TR(a, "running on a node"));
-        told = w->state;
+        if (told != w->state) {
+            agent_info(a, "%s", queued ? awaited : TR(a, "running on a node"));
+            told = w->state;
+            since = clock_ticks();
+            has_explained = false;
+        }
         if (clock_ticks() - begun > a->timeout_ms)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no result yet: %s; fetch it later with `dsdn result`",
-                             queued ? "waiting for a node" : "running on a node");
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no result yet: %s%s; fetch it later with `dsdn result`",
+                             queued ? "waiting for a node, because " : "running on a node", queued ? why_queued(a, w, &lack) : "");
+        if (queued && !has_explained && clock_ticks() - since > EXPLAIN_MS) {
+            agent_info(a, TR(a, "still waiting, because %s"), why_queued(a, w, &lack));
+            has_explained = true;
+        }
         int rc = agent_turn(a, 1000, error);
         if (rc) return rc;
     }

@@ -338,6 +338,22 @@ static void a_contract_serves_only_its_buyer_and_what_its_node_can_run(void **un
     fails(USAGE, "only its buyer", run_on(terms, PROGRAM(succeeding, PLAIN)));
 }
 
+static void a_run_that_no_node_takes_is_told_why(void **unused)
+{
+    static const uint8_t id[32] = {1}, any[32];
+    (void)unused;
+    declare_worker(NODE_0, true, 1, 256);
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    fails(INCOMPLETE, "the coordinator has not assigned it", client_workloads_wait(rig.client, key, no_error()));
+    const uint8_t slots = (uint8_t)dsdn_worker_at(rig_state(), 0)->slots;
+    rig_event(NODE_0, dsdn_EVENT_offer_posted, &(struct dsdn_ev_offer_posted){id, 0, DSDN_TIER_GOLD, slots, 24, {0, TOKEN}, chain.time_ms + HOUR_MS, 0});
+    rig_event(BOB, dsdn_EVENT_order_posted, &(struct dsdn_ev_order_posted){id, 0, DSDN_TIER_GOLD, slots, 1, {0, TOKEN}, 0, any, 0});
+    fails(INCOMPLETE, "has sold all its slots", client_workloads_wait(rig.client, key, no_error()));
+    fails(INCOMPLETE, "has sold all its slots", taken(PROGRAM(succeeding, PLAIN)));
+    dsdn_node_edit(rig_state(), dsdn_node_find(rig_state(), rig_key(NODE_0)))->tls_not_after = 1;
+    fails(INCOMPLETE, "expired certificate", taken(PROGRAM(succeeding, PLAIN)));
+}
+
 /* ---- workloads in the log ---- */
 
 static void only_a_waiting_workload_is_cancelled_and_only_by_its_submitter(void **unused)
@@ -666,6 +682,7 @@ int main(void)
         TEST(an_auction_has_one_node_and_time_for_bids),
         TEST(a_pending_run_does_not_stand_in_for_one_with_other_pricing),
         TEST(a_contract_serves_only_its_buyer_and_what_its_node_can_run),
+        TEST(a_run_that_no_node_takes_is_told_why),
         TEST(only_a_waiting_workload_is_cancelled_and_only_by_its_submitter),
         TEST(own_workloads_are_found_by_a_prefix_and_listed_oldest_first),
         TEST(a_result_is_checked_against_the_log),
