@@ -71,7 +71,11 @@ if [ "$(uname -m)" = x86_64 ]; then
     says "usage"
 fi
 
-# ---- a log from a real Celestia chain
+# ---- logs from a real Celestia chain
+example=$folder/examples/celestia-network
+ends 0 inside dsdn-replay --verify "$example/log.dsdn" --genesis "$example/genesis.json" \
+    --trusted-header 288:819d6c556662b775b8502d557f6d80450dd96e731716443332372b538aa9697e
+says canonical
 cp "$source_dir"/examples/celestia-log/{log.dsdn,genesis.json} home
 ends 0 inside dsdn-replay --verify log.dsdn --genesis genesis.json --expect-root 01d989be0726def2ef7a7be26f45e068a81feb4c0568d4fde32ef2c5eb87725e
 says canonical

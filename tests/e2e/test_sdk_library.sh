@@ -11,7 +11,8 @@ root=$(realpath "$(dirname "$0")/../..")
 work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH DSDN_NODE_COMPUTE=1
 export DSDN_BLOCK_MS=100 DSDN_PARAMETERS=$no_missed_challenges
-export DSDN_SDK_LIBRARY=$bin/../lib/libdsdn-sdk.so.1 PYTHONPATH=$root/sdks/python PYTHONDONTWRITEBYTECODE=1
+unset DSDN_SDK_LIBRARY # Python must find the library beside the dsdn in the PATH
+export PYTHONPATH=$root/sdks/python PYTHONDONTWRITEBYTECODE=1
 trap '"$root/scripts/dev-run.sh" stop; clean_up' EXIT
 cd "$work" || exit 1
 
