@@ -77,7 +77,6 @@ struct audit_options {
     const struct given_heights *given; /* not an option: see celestia.h */
     uint64_t signatures; /* --signed */
     uint64_t per_batch;  /* --events-per-batch */
-    uint64_t archive_format; /* 0: the newest */
     struct audit_wasi wasi;
     const char *types, *validator; /* --type, --validator */
     bool no_cache;

@@ -162,7 +162,7 @@ def measure_pause(sequencer: Sequencer, options: argparse.Namespace) -> None:
     open_purses(sequencer, options.rows)
     size, longest_submission = STEADY_RATE // 50, 0.0
     requests = signed_requests(sequencer, 8, options.count, options.rows, size)
-    first_batch = sequencer.metric("log_next_batch")
+    first_batch = sequencer.metric("log_next")
     context = multiprocessing.get_context("fork")
     longest_read = context.Value("d", 0.0)
     prober = context.Process(target=probe, args=(sequencer.url, longest_read), daemon=True)

@@ -124,7 +124,7 @@ def main() -> None:
         f"{title} | Payments = {count} | Longest wait = {longest_wait:.1f} s | CPU time = {used:.1f} s",
         f"| Memory = {sequencer.megabytes('VmHWM')} MB | Fees = {fees / 1e6:.3f} TIA",
     )
-    print(f"final: {sequencer.metric('log_settled_batch')} of {sequencer.metric('log_next_batch')} batches")
+    print(f"final: {sequencer.metric('log_settled')} of {sequencer.metric('log_next')} batches")
     if options.flood:
         print(f"the flood: {published} published, {applied} of them applied; {sequencer.metric('pool_bundles')} still wait")
 

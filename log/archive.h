@@ -25,7 +25,7 @@
 #include "log/source.h"
 
 #define DSDN_ARCHIVE_MAGIC       "DSDNARC1" /* the first 8 bytes of the file, in every version */
-#define DSDN_ARCHIVE_VERSION     2u         /* the newest; all earlier ones can be read and written too */
+#define DSDN_ARCHIVE_VERSION     2u         /* of new archives; an earlier one is read, resumed and grown as it is */
 #define DSDN_ARCHIVE_CONTENT_MAX 4194304u                        /* uncompressed bytes of one section */
 #define DSDN_ARCHIVE_BATCH_MAX   (DSDN_ARCHIVE_CONTENT_MAX - 4u) /* a batch and its length fill one frame */
 #define DSDN_ARCHIVE_GENESIS_MAX 4194304u
@@ -70,7 +70,6 @@ struct dsdn_archive_options {
     uint64_t first;           /* first sequence of the span */
     uint8_t prev[32];         /* hash of batch first - 1; ignored when first is 0 */
     bool unchecked;           /* store batches as they come (tests, evidence): see dsdn_archive_append */
-    uint32_t version;         /* of the file format; 0 means 1, whose hashes cover every byte and which every release reads */
 };
 
 /* What dsdn_archive_resume found. */

@@ -145,7 +145,7 @@ static void print_sum(const struct report *r, const struct dsdn_row_node *node, 
     if (sum->refused.cnt) fprintf(r->out, "  %-12s %s (%u)\n", "refused", cli_tokens_text(sum->refused.units, tokens), sum->refused.cnt);
     if (own_balance(r, node))
         report_line(r,
-                    TR(r, "  balance      %s tokens in the node's own account: `dsdn transfer ADDRESS all --key DATA/key`"),
+                    TR(r, "  balance      %s tokens in the node's own account: `dsdn pay ADDRESS all --key DATA/key`"),
                     cli_tokens_text(own_balance(r, node), tokens));
     if (sum->due_ms) report_line(r, TR(r, "  next receipt %s"), report_date(r->words, sum->due_ms, date));
     if (sum->forfeited) report_line(r, TR(r, "  forfeited    %s tokens for lost replicas and fines"), cli_tokens_text(sum->forfeited, tokens));

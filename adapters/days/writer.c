@@ -357,7 +357,7 @@ static int check_room(const struct days_writer *w, struct dsdn_error *error)
 static int put_slice(struct days_writer *w, struct dsdn_error *error)
 {
     const struct dsdn_genesis *genesis = w->options.genesis;
-    const struct dsdn_archive_options options = {.genesis = {genesis->bytes, genesis->len}, .version = DSDN_ARCHIVE_VERSION};
+    const struct dsdn_archive_options options = {.genesis = {genesis->bytes, genesis->len}};
     struct dsdn_da_height h = {.height = w->slice_first};
     int rc = check_room(w, error);
     if (!rc && !w->archive) {

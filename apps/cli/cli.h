@@ -104,7 +104,7 @@ struct cli_scope {
     const char *not_with;  /* they take none if one of these is present; may be NULL */
 };
 
-/* Another name of a command, or with dashes of an option: {"ls", "list"}, {"--patience", "--timeout"}. */
+/* Another name of a command, or with dashes of an option: {"rm", "delete"}, {"--validator-key", "--key"}. */
 struct cli_alias {
     const char *alias, *name;
 };

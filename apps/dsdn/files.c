@@ -373,7 +373,7 @@ static int list_from_log(struct session *s, bool with_buckets, struct dsdn_error
     if (!rc && with_buckets) rc = list_buckets(s, &buckets, error);
     if (!rc && !l.cnt && !buckets) agent_warn(s->client, "%s", spoken("this key has no files"));
     if (!rc && !with_buckets && has_spaces(s)) agent_info(s->client, "%s", spoken("`dsdn ls` also shows buckets"));
-    if (!rc && l.hidden) agent_info(s->client, "%s", spoken("`dsdn list --all --long` also shows expired files and objects without a name"));
+    if (!rc && l.hidden) agent_info(s->client, "%s", spoken("`dsdn ls --all --long` also shows expired files and objects without a name"));
     return rc;
 }
 
@@ -569,7 +569,7 @@ const struct cli_command list_command = {
     .name = "list",
     .most = 1,
     .usage = "list [--long] [--all]",
-    .doc = "Lists every version of your files, oldest first: object ID, size and name.  --long adds the date and state before the name.\n"
+    .doc = "Lists every version of your files without your buckets, oldest first: object ID, size and name.  --long adds the date and state before the name.\n"
            "The state is current, old, unfinished, expired, other (not a file) or unknown.",
     .options = {listing_options, recursive_option, at_option, space_option, NETWORK_OPTIONS},
     .run = command_list,

@@ -6,6 +6,7 @@
 #include "apps/cli/rows.h"
 #include "apps/dsdn/help.h"
 #include "apps/dsdn/language.h"
+#include "client/environment.h"
 #include "log/external_key.h"
 #include "log/io.h"
 #include "log/key_file.h"
@@ -34,9 +35,7 @@ static const char *settings(const void *o)
     return options_home(o, "network", path, sizeof path) ? path : NULL;
 }
 
-static const struct cli_alias aliases[] = {
-    {"rm", "delete"}, {"download", "get"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"},
-    {"--ticket", "--install-key"}, {NULL, NULL}};
+static const struct cli_alias aliases[] = {{"rm", "delete"}, {"download", "get"}, {NULL, NULL}};
 
 static bool is_answering;
 
@@ -77,6 +76,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->quiet |= o->level == 0;
     int rc = answer_begin(command->name, o->json, o->level, error);
     if (cli_has_list(command, dry_run_option)) client_describe_bool(answer_details(), "dry_run", o->dry_run);
+    if (!rc) rc = client_environment_check(error);
     if (!rc && o->encrypt && o->is_public) return dsdn_fail(error, DSDN_E_USAGE, "--encrypt and --public contradict each other; give only one");
     bool soft = o->wait && strcmp(o->wait, "applied") != 0;
     if (!rc && soft && strcmp(o->wait, "soft") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--wait must be soft or applied");
@@ -94,15 +94,17 @@ static bool mentions_json(int argc, char **argv)
     return false;
 }
 
-/* The scripts of the backup timers that releases up to 0.5.0 have installed repeat the user's --home, and then
- * end with its full path.  They must keep running, so only that one counts.  Returns the new argc. */
-static int drop_timers_first_home(int argc, char **argv)
+/* The scripts of the backup timers that releases up to 0.5.0 have installed repeat the user's words, which can include --patience and
+ * --home, and then end with the home's full path.  They must keep running, so only that one counts.  Returns the new argc. */
+static int mend_timers_line(int argc, char **argv)
 {
     const int tail = argc - 5; /* --quiet --plan|--check BUCKET --home DIR */
     if (tail < 1 || strcmp(argv[tail], "--quiet") != 0 || strcmp(argv[tail + 3], "--home") != 0) return argc;
     if (strcmp(argv[tail + 1], "--plan") != 0 && strcmp(argv[tail + 1], "--check") != 0) return argc;
     int kept = 1;
     for (int i = 1; i < argc; i++) {
+        if (i < tail && strncmp(argv[i], "--patience", strlen("--patience")) == 0) /* the new name is one letter shorter */
+            argv[i] = memcpy(argv[i] + 1, "--timeout", strlen("--timeout"));
         if (i + 1 < tail && strcmp(argv[i], "--home") == 0)
             i++;
         else if (i >= tail || strncmp(argv[i], "--home=", strlen("--home=")) != 0)
@@ -156,8 +158,7 @@ static const struct cli_summary overview[] = {
     {"node, stake, rewards, claim", "Register or retire a node; stake on it; show and claim rewards"},
     {"network, peers, watch, certify", "Show the network's health, peers or new batches; check a node"},
     {"committee, accuse, snapshot", "Show the committee; accuse a member; list the checkpoints"},
-    {"Older forms", NULL},
-    {"put, list, transfer, key", "Like upload, ls, pay and keys"},
+    {"put, list, key", "Upload and print hashes; list only files; make a key file"},
     {NULL, NULL}};
 
 int main(int argc, char **argv)
@@ -189,7 +190,7 @@ int main(int argc, char **argv)
     dsdn_sign_on_failure(end_unsigned);
     (void)language_choose(NULL);
     if (dev_take_prefix(argc, argv)) argc--, argv++;
-    argc = drop_timers_first_home(argc, argv);
+    argc = mend_timers_line(argc, argv);
     o.argc = argc;
     o.argv = argv;
     int rc = help_or_run(&cli, argc, argv, &o, &error);

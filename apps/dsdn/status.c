@@ -179,7 +179,7 @@ static int find_either(const struct session *s, const char *name, uint8_t id[32]
     rc = deploy_find_workload(s->client, s->options->space, name, id, error);
     *workload = !rc;
     if (rc != DSDN_E_NOT_FOUND) return rc;
-    return dsdn_fail(error, rc, "there is no workload and no file \"%.200s\"; `dsdn status` lists your deployments and workloads, `dsdn list` your files",
+    return dsdn_fail(error, rc, "there is no workload and no file \"%.200s\"; `dsdn status` lists your deployments and workloads, `dsdn ls` your files",
                      name);
 }
 

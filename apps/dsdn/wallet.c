@@ -35,13 +35,12 @@ struct wallet_dialogue session_dialogue(struct session *s, bool older)
     return d;
 }
 
-/* `transfer` and `stake` are older than the wallet.  They ask only if they can, and keep their standard output and exit statuses. */
+/* `stake` is older than the wallet.  It asks only if it can, and keeps its standard output and exit statuses. */
 static int send_order(const struct options *o, struct wallet_request request, bool older, struct dsdn_error *error)
 {
     struct session s;
     struct wallet_order order;
     struct preview done;
-    char text[3][CLI_TOKENS_LEN];
     int rc = wallet_read(&request, &order, error);
     if (rc) return rc;
     rc = (request.kind == PREVIEW_PAY ? session_begin_light : session_begin)(&s, o, o->dry_run ? AGENT_READS : AGENT_UPKEEP, error);
@@ -50,29 +49,25 @@ static int send_order(const struct options *o, struct wallet_request request, bo
     if (older && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
     rc = wallet_send(s.client, &order, &d, &done, error);
     if (rc || o->dry_run || s.client->soft.promise.held) return session_close(&s, rc);
-    if (older && request.kind != PREVIEW_PAY) return session_close(&s, report_stakes(session_report(&s), error));
+    if (older) return session_close(&s, report_stakes(session_report(&s), error));
     uint64_t left = account_totals(session_state(&s), s.owner, agent_now(s.client)).spendable;
     dsdn_text_member_decimal(answer_details(), "balance", left);
-    if (older && done.amount)
-        say_line(spoken("sent %s tokens for a fee of %s; %s are left"), cli_tokens_text(done.amount, text[0]),
-                 cli_tokens_text(done.fee + done.gas, text[1]), cli_tokens_text(left, text[2]));
     return session_close(&s, rc);
 }
 
-#define SIGNING_COMMAND(name, what, older)                                                                                  \
+#define SIGNING_COMMAND(name, what)                                                                                         \
     static int command_##name(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)               \
     {                                                                                                                       \
         const struct options *o = options;                                                                                  \
         const char *first = arguments->cnt ? arguments->items[0] : NULL, *second = arguments->cnt > 1 ? arguments->items[1] : NULL; \
-        return send_order(o, (struct wallet_request){what, first, second, .reference = own.reference}, older, error);       \
+        return send_order(o, (struct wallet_request){what, first, second, .reference = own.reference}, false, error);       \
     }
-SIGNING_COMMAND(pay, PREVIEW_PAY, false)
-SIGNING_COMMAND(transfer, PREVIEW_PAY, true)
-SIGNING_COMMAND(delegate, PREVIEW_DELEGATE, false)
-SIGNING_COMMAND(undelegate, PREVIEW_UNDELEGATE, false)
-SIGNING_COMMAND(vote, PREVIEW_VOTE, false)
-SIGNING_COMMAND(unjail, PREVIEW_UNJAIL, false)
-SIGNING_COMMAND(bump, PREVIEW_BUMP, false)
+SIGNING_COMMAND(pay, PREVIEW_PAY)
+SIGNING_COMMAND(delegate, PREVIEW_DELEGATE)
+SIGNING_COMMAND(undelegate, PREVIEW_UNDELEGATE)
+SIGNING_COMMAND(vote, PREVIEW_VOTE)
+SIGNING_COMMAND(unjail, PREVIEW_UNJAIL)
+SIGNING_COMMAND(bump, PREVIEW_BUMP)
 
 static int command_validator(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -287,17 +282,6 @@ const struct cli_command pay_command = {
     .options = {reference_option, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .own = &own,
     .run = command_pay,
-};
-
-const struct cli_command transfer_command = {
-    .name = "transfer",
-    .least = 2,
-    .most = 2,
-    .usage = "transfer ADDRESS AMOUNT",
-    .doc = "Like `pay`, but needs no --yes without a terminal.",
-    .options = {reference_option, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
-    .own = &own,
-    .run = command_transfer,
 };
 
 const struct cli_command validators_command = {

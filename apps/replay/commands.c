@@ -79,7 +79,7 @@ const struct cli_command replay_commands[] = {
     {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.bin [--from PLACE] [--to PLACE]",
      "Copies a log, or a range of it, to an archive or a log directory.  Checks the hash chain, but not\n"
      "signatures.  A log imported from a bench file can also be exported to FILE.bin.\n"
-     "An archive is written in format 2 unless --archive-format says otherwise, so this also converts it.\n"
+     "An archive is written in the newest format, so this also converts one.\n"
      "Use --resume to continue an interrupted export to an archive.\n"
      "With --format sqlite, verifies the log instead, and writes one SQLite file with its events,\n"
      "movements of tokens, tables and verdict.  It then exits like --verify.",

@@ -190,7 +190,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
 static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --output --force", "create", NULL},
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
-                                          {COMMAND_SHARD, "--workers --json --roles --max-errors --known --require --verbose", "merge", NULL},
+                                          {COMMAND_SHARD, "--workers --json --roles --max-errors --known --require --state --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
                                           {COMMAND_FIXTURE, "--from --to --progress --state --state-dir", "extract", NULL},

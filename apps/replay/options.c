@@ -231,7 +231,7 @@ const struct cli_option replay_options[] = {
      "write findings, roots and fingerprints to FILE as NDJSON, as they are found\n"
      "A resumed run appends to the file. So does --follow without --force, and it may then repeat lines. "
      "The file may be rotated while the program runs.", NULL},
-    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_CAPSULE | (LAYERED & ~(uint64_t)(COMMAND_RECORD | LISTING)), NULL, "DIR",
+    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | (LAYERED & ~(uint64_t)(COMMAND_RECORD | LISTING)), NULL, "DIR",
      "directory for the progress of an interrupted run and the log read from Celestia\n"
      "For a ticket, a Celestia source or a folder of days, DIR stores the log, the evidence of misconduct "
      "and the audited state. The next run continues from them, and gives the same verdict as a fresh run. "
@@ -258,10 +258,6 @@ const struct cli_option replay_options[] = {
      "also test the next heights needed by the daemon with this data directory", NULL},
     {"resume", 0, CLI_FLAG, NULL, AT(audit.resume), 0, 0, COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_RECORD, NULL,
      NULL, "resume an interrupted run", NULL},
-    {"archive-format", 0, CLI_NUMBER, "N", AT(audit.archive_format), 1, 2,
-     COMMAND_EXPORT | COMMAND_RECORD | COMMAND_GENERATE | COMMAND_IMPORT, NULL, NULL,
-     "format of the archive: 2 (default), or 1, which older programs can read\n"
-     "Format 1 is slower to verify, but releases 1 and 2 can read it. A resumed archive keeps its format.", NULL},
     {"follow", 0, CLI_FLAG, NULL, AT(audit.follow), 0, 0, COMMAND_REPLAY | COMMAND_INSPECT, NULL, NULL,
      "keep reading new batches from a log directory, or from Celestia with --state\n"
      "The program ends when it is interrupted, finds a fault or reaches --to. A ticket also works with "

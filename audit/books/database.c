@@ -254,8 +254,7 @@ int export_database(const struct audit_options *o, struct dsdn_error *error)
     struct audit_file f = {.options = o};
     const struct run_hooks hooks = {.self = &f, .entered = entered, .batch = put_batch, .decided = decided};
     enum format format;
-    if (o->resume || o->archive_format)
-        return dsdn_fail(error, DSDN_E_USAGE, "--resume and --archive-format do not apply to a database");
+    if (o->resume) return dsdn_fail(error, DSDN_E_USAGE, "--resume does not apply to a database");
     int rc = records_format("sqlite", o->output, o->force, &format, error);
     if (!rc) rc = output_open(&f.out, o->out, o->output, o->force, error);
     if (rc) return rc;

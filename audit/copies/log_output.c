@@ -25,16 +25,9 @@ static int open_archive(struct log_output *out, const char *path, const struct d
         rc = dsdn_archive_resume(&dsdn_io_system, out->part, false, &out->archive, &report, error);
         if (rc) return rc;
         out->next = report.next;
-        if (!out->options->archive_format || out->options->archive_format == report.version) return DSDN_OK;
-        dsdn_archive_writer_close(out->archive);
-        out->archive = NULL;
-        return dsdn_fail_at(error, DSDN_E_USAGE, out->part, DSDN_NO_OFFSET,
-                            "the unfinished archive has format %u, and --archive-format cannot change that",
-                            (unsigned)report.version);
+        return DSDN_OK;
     }
-    struct dsdn_archive_options options = {.genesis = {genesis->bytes, genesis->len},
-                                           .first = start->sequence,
-                                           .version = out->options->archive_format ? (uint32_t)out->options->archive_format : DSDN_ARCHIVE_VERSION};
+    struct dsdn_archive_options options = {.genesis = {genesis->bytes, genesis->len}, .first = start->sequence};
     memcpy(options.prev, start->prev, 32);
     /* Somebody may be writing it, or want to resume it: only --force takes it away. */
     rc = output_taken(out->part, force, error);
@@ -85,9 +78,7 @@ int log_output_open(struct log_output *out, const struct audit_options *options,
     int rc = output_names(name, out->path, out->part, error);
     if (rc) return rc;
     if (!directory) return open_archive(out, name, genesis, start, force, resume, error);
-    if (resume || options->archive_format)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s works with an archive, not with a log directory",
-                         resume ? "--resume" : "--archive-format");
+    if (resume) return dsdn_fail(error, DSDN_E_USAGE, "--resume works with an archive, not with a log directory");
     rc = open_directory(out, genesis, start, error);
     return rc ? log_output_close(out, rc, false, error) : rc;
 }

@@ -349,9 +349,7 @@ static int check_extensible(struct recording *r, struct dsdn_error *error)
     if (info->first || earlier_height(&r->earlier, r->earlier.genesis.event.da_start, &first, NULL))
         return refuse_output(r, "it is no recording with proofs from the first height on", error);
     if (archive_has_kept_proofs(r->earlier.archive)) return refuse_output(r, "it is an export; use it as the source of a new recording", error);
-    if (!o->archive_format || o->archive_format == info->version) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_USAGE, o->output, DSDN_NO_OFFSET, "the archive has format %u, and --archive-format cannot change that",
-                        (unsigned)info->version);
+    return DSDN_OK;
 }
 
 /* It is opened again under the lock, because another run may have extended it meanwhile. */

@@ -119,7 +119,7 @@ int client_names_current(struct names *n, const char *name, struct dsdn_version 
     if (found != DSDN_CURRENT_TIE) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "cannot determine the newest version of \"%.100s\": two were declared at the same time.  Give one of the "
-                     "objects that `dsdn list --long` shows, or upload the right file again",
+                     "objects that `dsdn ls --long` shows, or upload the right file again",
                      name);
 }
 
@@ -180,7 +180,7 @@ static int check_log_is_current(const struct names *n, const char *name, struct 
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "cannot determine the newest version of \"%.100s\": the coordinator has later changes by its owner, which cannot be "
-                     "read without the DA node.  Try again later, or give an object that `dsdn list` shows",
+                     "read without the DA node.  Try again later, or give an object that `dsdn ls` shows",
                      name);
 }
 

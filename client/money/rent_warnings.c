@@ -97,7 +97,7 @@ static void warn_owner(struct dsdn *a)
                    report_date(a->words, outlook.lost_ms, date));
     else if (lost)
         agent_warn(a,
-                   TR(a, "warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
+                   TR(a, "warning: the rent ran out on %s; files deleted: %u.  `dsdn ls --long` shows them, `dsdn rent dismiss` ends this notice"),
                    report_date(a->words, outlook.lost_ms, date), outlook.lost_cnt);
     if (outlook.debt)
         agent_warn(a, TR(a, "warning: the rent is in arrears by %s tokens"),

@@ -179,7 +179,7 @@ static void warn_of_balance(const struct retirement *r)
     uint64_t balance = dsdn_chain_spendable(state_of(r), r->node, dsdn_head(state_of(r))->time_ms);
     if (balance && !dsdn_equal32(r->node, a->key.public_key))
         agent_warn(a,
-                   TR(a, "warning: the node's own account has %s tokens; move them before you delete its key: `dsdn transfer ADDRESS all --key DATA/key`"),
+                   TR(a, "warning: the node's own account has %s tokens; move them before you delete its key: `dsdn pay ADDRESS all --key DATA/key`"),
                    cli_tokens_text(balance, tokens));
 }
 

@@ -250,7 +250,7 @@ void client_work_tell_stay(const struct dsdn *a, uint32_t days)
 {
     if (days || !a->connected || !was_used(a)) return;
     if (affordable_stay_ms(a, 0))
-        agent_info(a, TR(a, "its files stay for %u days after the result; with --days N they stay as your own, and `dsdn list` shows them"),
+        agent_info(a, TR(a, "its files stay for %u days after the result; with --days N they stay as your own, and `dsdn ls` shows them"),
                    (unsigned)WORK_ACCOUNT_DAYS);
     else
         agent_info(a, "%s", TR(a, "your balance is low, so its files stay only until the result is final; with --days N they stay as your own"));

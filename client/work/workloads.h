@@ -18,7 +18,7 @@ int client_workloads_receipt(const struct dsdn *a, const char *text, uint8_t rec
 int client_workloads_report(const struct dsdn *a, const struct report *r, const uint8_t workload[32], struct dsdn_error *error);
 int client_workloads_report_all(const struct dsdn *a, const struct report *r, struct dsdn_error *error);
 
-/* client_workloads_wait turns until one has a result.  INCOMPLETE: nobody computes it any more, or --patience is
+/* client_workloads_wait turns until one has a result.  INCOMPLETE: nobody computes it any more, or --timeout is
  * over. */
 int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *error);
 

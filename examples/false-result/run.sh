@@ -28,7 +28,7 @@ echo "The node says:"
 dsdn result "$workload" --quiet | expect "2 words"
 
 # A challenger must post a bond.  As soon as the watcher has the tokens, it disputes the result.
-dsdn transfer "$(dsdn key "$scratch/network/node-4/key")" 200 --yes
+dsdn pay "$(dsdn key "$scratch/network/node-4/key")" 200 --yes
 for _ in $(seq 300); do
     [[ $(dsdn status "$workload" --quiet) != *"the fee was refunded"* ]] || break
     sleep 1

@@ -130,7 +130,7 @@ def train(files: list[Path], rounds: int, prefixes: list[str]) -> None:
     for index, node in enumerate(round.nodes):
         print(f"{round.node_name(index)} has the operator {operators[node][:8]}")
     for party in (*participants, *aggregators):
-        user.dsdn("transfer", party.key, TOKENS)
+        user.dsdn("pay", party.key, TOKENS, "--yes")
 
     for number in range(rounds + 1):
         print(f"\nRound {number}:", "training" if number else "the scale of each column (a first Python run takes a few minutes)")

@@ -61,15 +61,12 @@ int dsdn_archive_header_encode(const struct dsdn_archive_options *options, struc
                          genesis->len, DSDN_ARCHIVE_GENESIS_MAX);
     if (options->first == DSDN_NO_SEQUENCE)
         return dsdn_fail(error, DSDN_E_USAGE, "no batch has that sequence");
-    if (options->version > DSDN_ARCHIVE_VERSION)
-        return dsdn_fail(error, DSDN_E_USAGE, "unsupported archive version %" PRIu32 "; this program writes versions 1 to %u",
-                         options->version, DSDN_ARCHIVE_VERSION);
     int rc = dsdn_buffer_reserve(header, DSDN_ARCHIVE_HEADER_LEN + genesis->len, error);
     if (rc) return rc;
 
     uint8_t *h = header->bytes;
     memcpy(h, DSDN_ARCHIVE_MAGIC, 8);
-    dsdn_store32(h + H_VERSION, options->version ? options->version : 1);
+    dsdn_store32(h + H_VERSION, DSDN_ARCHIVE_VERSION);
     dsdn_store32(h + H_GENESIS_LEN, (uint32_t)genesis->len);
     dsdn_tagged("dsdn/genesis/1", genesis->bytes, genesis->len, h + H_GENESIS);
     dsdn_store64(h + H_FIRST, options->first);

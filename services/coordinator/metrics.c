@@ -40,8 +40,6 @@ static void put_log(const struct coordinator *c, struct dsdn_text *t)
     put(t, GAUGE, "head_age_seconds", "time since that block was first seen",
         c->host.health.head ? (now - c->host.health.head_ms) / 1000 : 0);
     put(t, GAUGE, "node_silence_seconds", "time since the Celestia node last responded", (now - c->host.health.answered_ms) / 1000);
-    put(t, GAUGE, "log_next_batch", "sequence number of the next batch", log.next);
-    put(t, GAUGE, "log_settled_batch", "batches below this number are final", log.settled);
     put(t, GAUGE, "log_events", "events in the log",
         dsdn_head(dsdn_engine_state(dsdn_follow_engine(c->follow)))->event_count);
     put(t, COUNTER, "log_rollbacks", "rollbacks of applied batches", log.rollbacks);

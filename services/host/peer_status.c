@@ -193,15 +193,8 @@ static const char *reach_label(unsigned index)
     return reach_state_name((enum reach_state)index);
 }
 
-/* A coordinator submits transactions only for its companion (companion.h). */
-static bool runs_validator(const struct host *h)
+static void put_reach(const struct p2p *p, struct dsdn_text *t)
 {
-    return h->p2p->options.role == ROLE_VALIDATOR || (h->p2p->options.role == ROLE_COORDINATOR && h->post.submitter);
-}
-
-static void put_reach(const struct host *h, struct dsdn_text *t)
-{
-    const struct p2p *p = h->p2p;
     static const struct label by_state = {"state", REACH_STATE_CNT, reach_label};
     const struct reach_status *s = reach_status(p->reach);
     const struct relay_counters *c = p2p_relay_counters(p);
@@ -214,8 +207,6 @@ static void put_reach(const struct host *h, struct dsdn_text *t)
     /* It has no type: as a counter it would belong to the family of the gauge above. */
     dsdn_text_format(t, "# HELP dsdn_relay_circuits_total circuits joined\ndsdn_relay_circuits_total %llu\n", (unsigned long long)c->joined);
     put(t, "dsdn_relay_circuits_refused_total", "circuits refused, or ended for foreign traffic", c->refused);
-    if (!runs_validator(h)) /* where this name counts transactions */
-        put(t, "dsdn_relay_refused_total", "another name for dsdn_relay_circuits_refused_total", c->refused);
     put(t, "dsdn_relay_bytes_total", "bytes relayed, in both directions", c->bytes);
 }
 
@@ -279,7 +270,7 @@ void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
     if (h->p2p->soft) put_soft(h->p2p->soft, t);
     put_discovery(h->p2p->discovery, t);
     put_dht(h->p2p->dht, t);
-    if (h->p2p->reach) put_reach(h, t);
+    if (h->p2p->reach) put_reach(h->p2p, t);
     if (h->p2p->guests) put(t, "dsdn_guests", "browsers that are connected as guests", guests_count(h->p2p->guests));
     put_bits(t, "bootstrap_required_role_missing", "1 for each required role without a peer", &by_role, partition->missing);
     for (const struct swarm_peer *peer = NULL; (peer = swarm_next(h->p2p->swarm, peer));) sources += heights_claimed_by(peer) != 0;

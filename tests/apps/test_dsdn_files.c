@@ -276,7 +276,7 @@ static void uploads_get_their_options(void **unused)
          "put a name=- type=- public=0 copies=0 days=0 cipher=- code=0+0|1{64} a|data is deleted on 1970-04-11"},
         {"upload a --name n --type t --copies 2 --days 9 --cipher aes --reader CAROL --reader DAVE", 0,
          "name=n type=t public=0 copies=2 days=9 cipher=aes|reader CAROL\nreader DAVE"},
-        {"upload a --open --reader CAROL --erasure 2+1 --copies 2", 0,
+        {"upload a --public --reader CAROL --erasure 2+1 --copies 2", 0,
          "public=1 copies=0|code=2+1|!reader CAROL|--reader has no|--copies has no"},
         {"upload a -n", 0, "upload a|!put"},
         {"upload a -n --json", 0, "\"dry_run\":true|\"id\":null,\"name\":\"a\",\"size\":7,\"public\":false"},

@@ -276,8 +276,9 @@ static void the_client_gets_its_settings_and_signals(void **unused)
          "coordinator=http://coordinator.invalid da=http://da.invalid|timeout=600 gas=0 environment=1 "
          "cancelled=0|remark|caution|stage|!step"},
         {"SHOW=1 FAILS=IO DSDN_DA=d rent --coordinator c --token-file t --public-da p --fallback f "
-         "--trusted-header h --trusted-state s --patience 7 --gas-price 8",
+         "--trusted-header h --trusted-state s --timeout 7 --gas-price 8",
          2, "coordinator=c da=d token=t public=p fallback=f header=h state=s|timeout=7 gas=8"},
+        {"DSDN_IDS=0.1.0 link a -o b", 1, "DSDN_IDS is no longer supported"},
         {"SHOW=1 FAILS=IO SIGNAL=1 nonce", 2, "cancelled=1"},
         {"SHOW=1 FAILS=IO SIGNAL=2 nonce", 2, "cancelled=1"},
         {"SHOW=1 FAILS=IO SIGNAL=15 nonce", 2, "cancelled=1"},
@@ -291,6 +292,8 @@ static void the_client_gets_its_settings_and_signals(void **unused)
         {"nonce --home h{4096}", 1, "too long"},
         {"backup --home a --home b", 1, "only once"},
         {"backup --home a --quiet --plan dsdn://b --home h{4096}", 1, "too long"}, /* an older timer */
+        {"backup --patience=x --quiet --plan dsdn://b --home h", 1, "--timeout"},
+        {"backup --patience 5 a", 1, "unknown option"},
         {"backup --home=a --quiet --check dsdn://b --home h{4096}", 1, "too long"},
     };
     (void)unused;

@@ -104,7 +104,6 @@ static const struct field fields[] = {
     PLAIN("state-dir", state_dir),
     PLAIN("data", audit.state),
     PLAIN("resume", audit.resume),
-    RANGE("archive-format", audit.archive_format, 1, 2),
     PLAIN("follow", audit.follow),
     PLAIN("http", http),
     RANGE("shards", audit.shards, 1, 1000),

@@ -330,8 +330,7 @@ static void write_days(void)
 /* On Celestia a forged batch is passed over, but here it takes the place of the true one. */
 static void write_archive(void)
 {
-    const struct dsdn_archive_options options = {.genesis = {net.genesis.bytes, net.genesis.len},
-                                                 .version = DSDN_ARCHIVE_VERSION};
+    const struct dsdn_archive_options options = {.genesis = {net.genesis.bytes, net.genesis.len}};
     struct dsdn_archive_writer *w;
     uint64_t heights[TOP] = {0};
     for (uint64_t height = START + 1; height <= net.head; height++) heights[net.sequences[height]] = height;

@@ -537,8 +537,7 @@ static void an_archive_holds_only_as_far_as_its_proofs(void **state)
          .why = "height 1 contains the proof of a different height"},
         {HEAD, .rival = true, .code = DSDN_E_CHAIN, .why = "differs from the canonical batch"},
     };
-    const struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len},
-                                                 .version = DSDN_ARCHIVE_VERSION};
+    const struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len}};
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct dsdn_archive_writer *w;

@@ -1,6 +1,7 @@
 /* link: --wrap=clock_ticks --wrap=clock_sleep --wrap=clock_time */
 /* Folders of days and recordings that grow, on a chain with real headers and proofs: writing, copies that are wrong, and `record`. */
 #define log_open store_log_open /* the rig has another one */
+#include "tests/support/archive_format_1.h"
 #include "tests/support/io_fault.h"
 #undef log_open
 #include "tests/support/proof_audit.h"
@@ -396,14 +397,18 @@ static struct dsdn_archive_info info_of(const char *path)
 
 static void a_recording_grows_by_each_day(void **state)
 {
+    const struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len}};
+    struct dsdn_archive_writer *w;
     (void)state;
+    assert_false(archive_create_in_format(1, &dsdn_io_system, "grown1.partial", &options, &w, NULL));
+    dsdn_archive_writer_close(w);
     for (uint64_t format = 1; format <= DSDN_ARCHIVE_VERSION; format++) {
         const char *dir = format == 1 ? "source1" : "source2", *name = format == 1 ? "grown1" : "grown2";
         for (size_t i = 0; i < days.cnt; i++) {
             write_up_to(dir, days.days[i].last);
             if (i > 1) spew_private(day_in(dir, i - 2), "not read again");
             if (i == 2 && format == 1) assert_false(unlink("grown1.state.memo") || truncate("grown1.state.ckp", 2000));
-            succeeds(audit_record, ON(dir, .output = name, .archive_format = i ? 0 : format));
+            succeeds(audit_record, ON(dir, .output = name, .resume = !i && format == 1));
             notes(formatted(" %llu recorded in this run", (unsigned long long)(days.days[i].last + 1 - days.days[i].first)));
             succeeds(audit_replay, VERIFYING(name, .genesis = "genesis"));
             is_canonical_up_to(days.days[i].last);
@@ -480,7 +485,6 @@ static void what_is_no_recording_of_the_network_is_left_alone(void **state)
         {ON("honest", .output = "genesis"), DSDN_E_EXISTS, "not a DSDN archive"},
         {ON("honest", .output = "late"), DSDN_E_EXISTS, "no recording"},
         {ON("honest", .output = "ours", .genesis = "other-genesis"), DSDN_E_EXISTS, "another network"},
-        {ON("honest", .output = "ours", .archive_format = 1), DSDN_E_USAGE, "cannot change"},
         {ON("honest", .output = "ours", .trusted_header = "50:" ZEROS), DSDN_E_CHAIN, "not the trusted one"},
         {ON("honest", .output = "ours", .trusted_header = "150:" ZEROS), DSDN_E_CHAIN, "not the trusted one"},
         {ON("honest", .output = "ours", .to = "height:1000"), DSDN_E_INCOMPLETE, "ends below height 1000"},

@@ -180,7 +180,7 @@ static bool proof_of(const struct kept *k, uint64_t height, struct dsdn_buffer *
 
 static void write_archive(const char *name, struct kept k)
 {
-    const struct dsdn_archive_options options = {.genesis = {net.genesis.bytes, net.genesis.len}, .version = DSDN_ARCHIVE_VERSION};
+    const struct dsdn_archive_options options = {.genesis = {net.genesis.bytes, net.genesis.len}};
     struct dsdn_archive_writer *w;
     struct dsdn_buffer proof = {0};
     (void)unlink(name);

@@ -412,7 +412,7 @@ static void flip_byte(const char *path, long offset)
 
 static void an_archive_is_checked_while_its_proofs_are_read(void **state)
 {
-    const struct dsdn_archive_options layout = {.genesis = {(const uint8_t *)"genesis", 7}, .version = DSDN_ARCHIVE_VERSION};
+    const struct dsdn_archive_options layout = {.genesis = {(const uint8_t *)"genesis", 7}};
     struct dsdn_archive_writer *w;
     struct dsdn_archive_blob loser;
     struct dsdn_buffer buffer = {NULL, 0, 0};

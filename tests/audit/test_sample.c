@@ -97,7 +97,7 @@ static void make_log(const char *name, struct lies lies)
     open_log(&l, lies.voters > 0);
     struct dsdn_state *state = dsdn_engine_state_for_restore(l.engine);
     struct dsdn_view genesis = {l.genesis.bytes, l.genesis.len};
-    struct dsdn_archive_options archive = {.genesis = genesis, .version = DSDN_ARCHIVE_VERSION};
+    struct dsdn_archive_options archive = {.genesis = genesis};
     log_must(&l, dsdn_archive_create(&dsdn_io_system, name, &archive, &w, &l.error));
     snprintf(path, sizeof path, "%s.d", name);
     assert_int_equal(mkdir(path, 0777), 0);

@@ -34,13 +34,13 @@ async function fixtures(verifier) {
 
 /** Returns the names of archives that are whole, cut short, changed in one bit, or inputs of the archive fuzzer. */
 function writeArchives() {
-  const names = ['wrong-1.dsdn', 'wrong-2.dsdn', 'forged.dsdn', 'format-1.dsdn', 'format-2.dsdn', 'neutral.dsdn', 'range.dsdn', 'bench.bin',
+  const names = ['wrong-1.dsdn', 'wrong-2.dsdn', 'forged.dsdn', 'format-2.dsdn', 'neutral.dsdn', 'range.dsdn', 'bench.bin',
     path.join(root, 'tests/released/log.dsdn'), path.join(root, 'tests/released/log-2.dsdn')];
   const add = (bytes) => {
     names.push(`damaged-${names.length}`);
     fs.writeFileSync(names.at(-1), bytes);
   };
-  for (const whole of [fs.readFileSync('format-1.dsdn'), fs.readFileSync('format-2.dsdn')]) {
+  for (const whole of [fs.readFileSync(path.join(root, 'tests/released/log.dsdn')), fs.readFileSync('format-2.dsdn')]) {
     const places = [...whole.keys()].filter((at) => at < 100 || at > whole.length - 200 || at % 97 === 0); // headers have more fields
     for (const at of sample(places, 19)) add(Buffer.from(whole).fill(whole[at] ^ (1 << at % 8), at, at + 1));
     for (const len of [0, 7, 96, 500, whole.length >> 1, whole.length - 1]) add(whole.subarray(0, len));

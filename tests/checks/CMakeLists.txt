@@ -2,7 +2,7 @@
 dsdn_test(check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
 dsdn_test(check_mutants COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_mutants.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PROJECT_SOURCE_DIR})
-dsdn_test(check_advice COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_advice.sh ${PROJECT_SOURCE_DIR})
+dsdn_test(check_advice TARGETS programs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_advice.py ${PROJECT_SOURCE_DIR} $<TARGET_FILE_DIR:dsdn>)
 dsdn_test(check_scans COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_scans.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_descriptors COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_descriptors.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_rules COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_rules.sh ${PROJECT_SOURCE_DIR})

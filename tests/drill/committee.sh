@@ -71,7 +71,7 @@ event_fallback_is_at_risk() {
 }
 
 event_the_sequencer_is_overdue() {
-    must laptop "dsdn transfer $(at v2 'dsdn key validator.key') 50000 --yes"
+    must laptop "dsdn pay $(at v2 'dsdn key validator.key') 50000 --yes"
     must v2 "dsdn init --join $ticket; dsdn validator unstake all --key validator.key --yes"
     alerts DsdnSequencerOverdue v1.validator
     play 1 v2 TOKENS=50000
@@ -86,7 +86,7 @@ event_a_validator_does_not_sign() {
     add_target v5.validator "${ip[v5]}:15861"
     alerts DsdnValidatorCannotSign v5.validator
     consult 1 v5 "$key"
-    must laptop "dsdn transfer $key 51000 --yes"
+    must laptop "dsdn pay $key 51000 --yes"
     must v5 "dsdn init --join $ticket; dsdn validator stake 50000 --key /etc/dsdn/validator.key --yes"
     resolved v5.validator
     fetch "http://${instance[v5.validator]}/metrics" >page

@@ -112,7 +112,7 @@ event_the_coordinators_machine_is_lost() {
 # The last event: only the coordinator is built as a later release.
 event_deploying_a_release() {
     await invites $co
-    must laptop "dsdn transfer $(at $co 'dsdn key /etc/dsdn/key') 10 --yes"
+    must laptop "dsdn pay $(at $co 'dsdn key /etc/dsdn/key') 10 --yes"
     destroy node1 # through which the laptop, with its old ticket, has reached the new coordinator
     celestia Info ''
     must $co "dsdn init --join $ticket; dsdn-validator decide upgrade 7.1.0 --height $(($(number head out) + 500)) --key /etc/dsdn/key --yes" DSDN_UNSAFE=1

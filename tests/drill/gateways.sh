@@ -62,7 +62,7 @@ event_self_dealing_is_suspected() {
     wat2wasm -o shared/nothing.wasm - <<<'(module (memory (export "memory") 1) (func (export "_start")))'
     buyer=$(at web 'dsdn keys make' 2>err)
     jq -n --arg a "$wallet" --arg b "$buyer" '{type: "WalletAffinityDeclared", payload: {$a, $b, kind: 2, evidence: $a, b_sig: null}}' >shared/related.json
-    must laptop "dsdn transfer $buyer 200 --yes"
+    must laptop "dsdn pay $buyer 200 --yes"
     must web "dsdn init --join $ticket; dsdn run /shared/nothing.wasm" # which stores the program
     must node1 'systemctl kill --signal STOP dsdn-node'
     must web 'dsdn run /shared/nothing.wasm --no-wait'

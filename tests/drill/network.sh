@@ -47,7 +47,7 @@ add_nodes() { # MACHINE...
 }
 
 upload() { must laptop "head -c 200000 /dev/urandom >$1; dsdn upload $*"; } # NAME OPTION...
-pay() { must laptop "dsdn transfer $(dsdn key payee.key) 1 --yes"; }
+pay() { must laptop "dsdn pay $(dsdn key payee.key) 1 --yes"; }
 
 close_port() { # MACHINE MATCH: drops what arrives there, except from Prometheus
     on "$1" nft "add table ip closed; add chain ip closed input { type filter hook input priority 0; }

@@ -4,7 +4,7 @@
 #     . "$(dirname "$0")/economy.sh" "$1"            # the directory of the programs
 #     add_account alice 50000
 #     start_network 3 --parameter duty_ms=1000       # validators; further options of `dsdn-coordinator init`
-#     as alice transfer "${key[v1]}" 5
+#     as alice pay --yes "${key[v1]}" 5
 #     await row_is account ".id == \"${key[v1]}\"" || fail "..."
 #     finish
 #

@@ -124,7 +124,7 @@ until_shows() { # HOST PORT/ROUTE PATTERN
 # The times are only printed: the simulator checks them.
 pay_and_upload() { # LABEL
     local begun=$SECONDS paid
-    run_step "dsdn transfer $NEW 1" laptop
+    run_step "dsdn pay --yes $NEW 1" laptop
     paid=$SECONDS
     head -c 100000 /dev/urandom >"laptop/$1"
     run_step "dsdn upload $1" laptop

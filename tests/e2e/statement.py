@@ -241,7 +241,7 @@ class Books(unittest.TestCase):
             self.assertEqual(list(Path().glob("false.csv*")), [])
 
     def test_export_still_copies(self):
-        for option, warning in (("", "add --format sqlite"), ("--format archive", ""), ("--archive-format 2", "")):
+        for option, warning in (("", "add --format sqlite"), ("--format archive", "")):
             run(f"export log.dsdn -o copy.db --force {option}", error=warning)
             self.assertEqual(Path("copy.db").read_bytes(), Path("log.dsdn").read_bytes())
         run("export log.dsdn -o copy.dsdn --require canonical", 1, error="database")

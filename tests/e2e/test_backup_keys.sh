@@ -40,9 +40,9 @@ address=$(text address out) space=$(number space out)
 refuses 2 "exists" dsdn backup enrol mail --limit 100 -o web.ticket
 ends 0 dsdn backup enrol mail --limit 100
 mv out mail.ticket
-refuses 1 "damaged" dsdn backup --ticket <(sed s/:web:/:wed:/ web.ticket) --home web
-refuses 2 "in use" dsdn backup --ticket web.ticket
-ends 0 dsdn backup --ticket web.ticket --home web
+refuses 1 "damaged" dsdn backup --install-key <(sed s/:web:/:wed:/ web.ticket) --home web
+refuses 2 "in use" dsdn backup --install-key web.ticket
+ends 0 dsdn backup --install-key web.ticket --home web
 ends 0 dsdn backup --install-key mail.ticket --home mail
 refuses 1 "owner's machine" dsdn backup enrol web --limit 1000 --home web
 refuses 1 "owner decides" dsdn rent limit 1000 --home web
@@ -118,7 +118,7 @@ refuses 6 "the limit of 2.5" dsdn sync forged dsdn://mail --home web
 
 ends 0 dsdn backup --revoke web --home laptop
 refuses 6 "is revoked" dsdn backup web.files --lock 2d --home web
-refuses 1 "is revoked" dsdn backup --ticket web.ticket --home stranger
+refuses 1 "is revoked" dsdn backup --install-key web.ticket --home stranger
 refuses 1 "could take" dsdn bucket fund 1 --space "$space"
 refuses 1 "could take" dsdn rent limit 5 --space "$space"
 ends 0 dsdn rent auto off
@@ -144,7 +144,7 @@ restores web --before "$break_in" --home laptop
 restores web --before "$break_in" --from-key laptop/key --home stranger
 
 # ---- an account that was emptied is not asked for tokens ----
-ends 0 dsdn transfer "$(dsdn address --home stranger)" all
+ends 0 dsdn pay --yes "$(dsdn address --home stranger)" all
 refuses 6 "--from-key" dsdn bucket recover web --before "$break_in" -o dsdn://saved --home laptop
 ! grep -iE "send|more tokens" err || fail "it asks for tokens"
 refuses 6 "the owner of mail has too few" dsdn sync forged dsdn://mail --home mail --exclude inbox

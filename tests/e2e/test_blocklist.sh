@@ -41,9 +41,9 @@ await row_is node '.status == 1' || fail "the node does not become active: $(tai
 head -c 100000 /dev/urandom >file
 mkdir site
 echo hello >site/index.html
-ends 0 as owner upload --open file --copies 1
+ends 0 as owner upload --public file --copies 1
 read -r file _ <out
-ends 0 as owner upload --open site --copies 1
+ends 0 as owner upload --public site --copies 1
 read -r site _ <out
 
 # A validator's key neither opens nor deletes another owner's private file.

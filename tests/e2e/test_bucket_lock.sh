@@ -146,7 +146,7 @@ ends 0 dsdn bucket recover dumps --before now -o late --home laptop
 says "left out as deleted" err
 refuses 2 "--force replaces" dsdn bucket recover dumps --before "$theft" -o late --home laptop
 
-ends 0 dsdn transfer "$(dsdn key heir/key)" 1000
+ends 0 dsdn pay --yes "$(dsdn key heir/key)" 1000
 recover dumps -o dsdn://rescued
 ends 0 dsdn sync dsdn://rescued rescued --home heir
 has rescued/db tuesday

@@ -83,7 +83,7 @@ mv user/follow user/follow-8 # each of the next commands has to duplicate a copy
 call devnet.Fault "[{\"kind\":\"error\",\"text\":\"read twice\",\"from\":1,\"to\":$((old - 1))}]" >fault
 together=()
 for i in 1 2 3 4; do
-    dsdn nonce --patience "$patience" >nonce.$i 2>&1 &
+    dsdn nonce --timeout "$patience" >nonce.$i 2>&1 &
     together+=($!)
 done
 wait "${together[@]}"
@@ -99,13 +99,13 @@ await file_has "$quorum" gateway/peers && await curl -sfm "$patience" -o ready "
 await file_has "${http[m2]}" node/peers || fail "the node has not discovered the members"
 stop m1
 unset 'http[m1]'
-ends 0 dsdn upload second --copies 1 -q --patience "$patience"
+ends 0 dsdn upload second --copies 1 -q --timeout "$patience"
 
 # ---- the DA node fails: the fallback layer that the coordinator reported carries an upload
 all_read
 stop devnet
 cp -a user stale # another machine, which will not hear of the next upload
-ends 0 dsdn upload third --copies 1 --open --patience "$patience"
+ends 0 dsdn upload third --copies 1 --public --timeout "$patience"
 says "following its fallback layers" err
 await curl -sfm "$patience" -o served "$gateway/object/$(grep -om1 '[0-9a-f]\{64\}' out | head -1)" && cmp -s third served ||
     fail "the gateway does not serve what was stored during the outage: $(cat out)"

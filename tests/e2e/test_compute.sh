@@ -26,10 +26,10 @@ compile() { clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--s
 compile words
 compile primes
 echo "one two three" >text
-dsdn run words.wasm --here --input text --store-after total >out 2>err || fail "here: $(cat err)"
+dsdn run words.wasm --local --input text --store-after total >out 2>err || fail "here: $(cat err)"
 [ "$(cat out)" = "3 words, 3 in all" ] || fail "here: $(cat out)"
 grep -q "^1 counted$" err || fail "what it logs: $(cat err)"
-dsdn run words.wasm --here --steps 100 >out 2>err
+dsdn run words.wasm --local --steps 100 >out 2>err
 [ $? = 6 ] && grep -q "used up its steps: the limit was --steps 100$" err && [ ! -s out ] || fail "too few steps: $(cat out err)"
 # With the documented command a stack overflow traps; with the linker's default layout there is a warning.
 cat >deep.c <<'END'
@@ -46,16 +46,16 @@ read -ra documented < <(sed -n 's/^ *\(clang .*\) -o words.wasm .*/\1/p' "$examp
 for data in '' '={1}'; do
     deep() { "$@" -I"$examples" "-DDATA=$data" -o deep.wasm deep.c || fail "compiling deep.c"; }
     deep "${documented[@]}" -DBYTES=900000
-    dsdn run deep.wasm --here 2>err && [ ! -s err ] || fail "900 KB of local variables: $(cat err)"
+    dsdn run deep.wasm --local 2>err && [ ! -s err ] || fail "900 KB of local variables: $(cat err)"
     deep "${documented[@]}" -DBYTES=1100000
-    refuses 6 "trapped" dsdn run deep.wasm --here
+    refuses 6 "trapped" dsdn run deep.wasm --local
     for level in -O0 -O2; do
         deep clang --target=wasm32 $level -nostdlib -Wl,--no-entry -DBYTES=1000
-        ends 0 dsdn run deep.wasm --here
+        ends 0 dsdn run deep.wasm --local
         says "warning: the stack of this module is above its static data" err
     done
 done
-refuses 4 "text is not a WebAssembly module" dsdn run text --here
+refuses 4 "text is not a WebAssembly module" dsdn run text --local
 ends 0 dsdn run words.wasm --local --seconds 5
 says "--seconds has no effect" err
 refuses 2 "writing nodir/x" dsdn run words.wasm -o nodir/x # before any network is asked for
@@ -75,8 +75,8 @@ pad() {
 }
 pad $((16 << 20)) >largest.wasm
 pad $(((64 << 20) + 1)) >too-large.wasm
-[ "$(dsdn run largest.wasm --here --input text -q)" = "3 words, 3 in all" ] || fail "a module of 16 MiB"
-refuses 4 "the limit is 67108864" dsdn run too-large.wasm --here
+[ "$(dsdn run largest.wasm --local --input text -q)" = "3 words, 3 in all" ] || fail "a module of 16 MiB"
+refuses 4 "the limit is 67108864" dsdn run too-large.wasm --local
 echo "one two thre" >other
 dsdn-replay exec diff words.wasm --input text >out || fail "a run differs from itself: $(cat out)"
 dsdn-replay exec diff words.wasm --input text --input other >out 2>err
@@ -124,7 +124,7 @@ dsdn estimate words.wasm --input text >out || fail "estimate"
 grep -q "^steps  *$steps, measured locally$" out && grep -q "^run  *at most 0.0000.* tokens, on 1 node$" out || fail "estimate: not $steps steps: $(cat out)"
 dsdn run words.wasm --input text --store total --store-after total-2 -q >out 2>err || fail "run: $(cat err)"
 [ "$(cat out)" = "3 words, 6 in all" ] || fail "run: $(cat out)"
-dsdn run words.wasm --here --input text --store total-2 -q >out
+dsdn run words.wasm --local --input text --store total-2 -q >out
 [ "$(cat out)" = "3 words, 9 in all" ] || fail "the store that came back: $(cat out)"
 dsdn estimate words.wasm --input text | grep -q "^in all .* including 0.00000000 for storing" || fail "what is stored is counted again"
 
@@ -171,8 +171,8 @@ await runs || fail "nobody runs it: $(dsdn status)"
 "$run" kill "$node"
 env -u DSDN_NODE_COMPUTE "$run" again "$node"
 dsdn run primes.wasm --input many --steps 1000 --no-wait -q >short 2>err || fail "too few steps: $(cat err)"
-dsdn result "$number" -q --patience "$patience" >out 2>err || fail "no result: $(cat err; dsdn status)"
-dsdn run primes.wasm --here --input many -q >here
+dsdn result "$number" -q --timeout "$patience" >out 2>err || fail "no result: $(cat err; dsdn status)"
+dsdn run primes.wasm --local --input many -q >here
 cmp out here || fail "another result than here"
 [ "$(dsdn logs "$number" -q)" = "1 done" ] || fail "its log: $(dsdn logs "$number")"
 await all_compute || fail "a node forgot that it computes: $("$run" status)"
@@ -188,22 +188,22 @@ await has_receipt || fail "no receipt"
 # ---- the only node of a zone is away: a workload does not wait for that copy of its input, and the next run completes it
 echo "one zone less" >less
 "$run" kill 2
-dsdn run words.wasm --input less --no-wait --patience "$patience" >away 2>err || fail "without a zone: $(cat err)"
+dsdn run words.wasm --input less --no-wait --timeout "$patience" >away 2>err || fail "without a zone: $(cat err)"
 # The coordinator quarantines a node that holds up an assignment for five seconds, and a slow upload then finishes on the others.
 file_has "does not respond" err || dsdn why "$(dsdn key network/node-2/key)" | grep -q "quarantined until it passes" ||
     fail "the absent node is not reported: $(cat err)"
 "$run" again 2
-ends 0 dsdn result "$(cat away)" --patience "$patience"
+ends 0 dsdn result "$(cat away)" --timeout "$patience"
 says "3 words, 3 in all"
 objects=$(rows object | wc -l)
-ends 0 dsdn run words.wasm --input less --patience "$patience"
+ends 0 dsdn run words.wasm --input less --timeout "$patience"
 [ "$(rows object | wc -l)" = "$objects" ] || fail "stored twice: $(rows object)"
 
-ends 0 dsdn run words.wasm --input <(echo from a pipe too) --patience "$patience"
+ends 0 dsdn run words.wasm --input <(echo from a pipe too) --timeout "$patience"
 says "4 words, 4 in all"
 
 # ---- a module above 4 MiB
-ends 0 dsdn run largest.wasm --input text --patience "$patience"
+ends 0 dsdn run largest.wasm --input text --timeout "$patience"
 says "3 words, 3 in all"
 
 # ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart

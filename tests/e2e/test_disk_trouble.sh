@@ -105,7 +105,7 @@ nodes=$(find dev/node-*/chunks -name store.id | wc -l)
 dsdn upload third --copies "$nodes" >waiting 2>&1 &
 upload=$!
 until_says "takes no chunks: it cannot write to its disk" waiting
-ends 0 timeout "$patience" dsdn transfer "$(dsdn key other)" 1
+ends 0 timeout "$patience" dsdn pay --yes "$(dsdn key other)" 1
 mv staging dev/node-2/chunks/staging
 becomes_ready node-2
 wait $upload || fail "the upload did not finish: $(cat waiting)"

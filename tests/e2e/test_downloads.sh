@@ -69,7 +69,7 @@ refuses 1 --read-budget dsdn get film --read-budget much
 # ---- gateways; at the free rate each of these downloads would take eight minutes ----
 before=$(incomes)
 account=$(dsdn balance --key dev/gateway/reads.key --json 2>/dev/null | jq -r .details.owner)
-ends 0 dsdn transfer "$account" 1
+ends 0 dsdn pay --yes "$account" 1
 for _ in $(seq $((rounds + 1))); do get -m "$patience" "http://127.0.0.1:$(<dev/gateway.port)/object/$object?owner=$owner" | cmp -s - film || fail "the gateway's download"; done
 await earns_more_than "$before" || fail "the gateway has not paid"
 

@@ -84,6 +84,6 @@ confirmed() { grep -A1 'event: tx_confirmed' stream | grep -q "\"author\":\"$id\
 await confirmed || fail "no duty of the node is confirmed: $(tail -3 node.log) $(grep -A1 'event: tx' stream)"
 
 # ---- the sequencer's income ----
-succeeds dsdn transfer "$payer" 0.001 --gas-price 9 --home operator --key sequencer.key
-refuses 6 "at most" dsdn transfer "$payer" 1 --home operator --key sequencer.key
+succeeds dsdn pay --yes "$payer" 0.001 --gas-price 9 --home operator --key sequencer.key
+refuses 6 "at most" dsdn pay --yes "$payer" 1 --home operator --key sequencer.key
 exit $failed

@@ -27,7 +27,7 @@ for data in 1024 70000; do
 (module (memory (export "memory") 2) (global (mut i32) (i32.const 65536)) (data (i32.const $data) "x")
   (func (export "_start") (global.set 0 (i32.sub (global.get 0) (i32.const 16)))))
 END
-    ends 0 dsdn run layout.wasm --here
+    ends 0 dsdn run layout.wasm --local
     [ "$(grep -c "above its static data" err)" = $((data < 65536)) ] || fail "data at $data: $(cat err)"
 done
 

@@ -109,7 +109,7 @@ done
 names() { # PUBLISHER FOUNDER...
     local name
     for name in "${@:2}"; do
-        succeeds as owner transfer "${key[$name]}" 1
+        succeeds as owner pay --yes "${key[$name]}" 1
         signers "$name"
         PUBLISHER=${key[$1]} as_printed reference/governance "The publisher of images"
     done
@@ -145,7 +145,7 @@ replace f3 n3 f1 n4 n5
 replace f2 n2 n3 n4 n5
 succeeds decide founder "${key[f1]}" n1.key
 
-succeeds as owner transfer "${key[f3]}" 1 # a former founder pays for gas
+succeeds as owner pay --yes "${key[f3]}" 1 # a former founder pays for gas
 ! dsdn send former.json --unsafe 2>err || fail "former founders have scheduled an upgrade"
 says NOT_AUTHORISED err
 succeeds decide upgrade 99.0.0 --delay 7d --unsafe
@@ -184,7 +184,7 @@ join
 cp .dsdn/key thief.key
 AMOUNT=9000 as_printed reference/key-replacement "A stolen wallet"
 add_key wallet
-! as thief transfer "${key[nobody]}" 1000 2>err || fail "the thief has the tokens"
+! as thief pay --yes "${key[nobody]}" 1000 2>err || fail "the thief has the tokens"
 ! as thief node retire "${key[node]}" --force 2>err || fail "the thief has the node"
 
 # ---- its node's key is gone, and a thief has it ----

@@ -189,7 +189,7 @@ reaches "$number" executed
 log_rejects PROPOSAL_NEEDED "$number"
 reaches "$grant" executed
 row_is account ".account == \"${key[grantee]}\" and .vest_total == \"$((50 * TOKEN))\" and .vest_len_s == \"4\"" || fail "the grant: $(rows account)"
-await as grantee transfer "${key[owner]}" 49 >out 2>err || fail "the grant does not vest: $(cat err)"
+await as grantee pay --yes "${key[owner]}" 49 >out 2>err || fail "the grant does not vest: $(cat err)"
 
 await parameter_is unbonding_ms 3600000 || fail "unbonding_ms does not change"
 carry v4 v1 parameter slash_first_bps 600

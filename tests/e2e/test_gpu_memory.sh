@@ -23,7 +23,7 @@ unshare --map-root-user --mount sh -c 'mount --bind modules /sys/module && mkdir
     install nvidia-smi tools && PATH=$PWD/tools:$PATH dsdn dev start' >out 2>err || fail "start: $(cat err)"
 
 has_attested() {
-    dsdn market workers --json >out 2>err && jq -e 'any(.details.list[].attestation; .device == "NVIDIA GB10" and .vram_mb > 0)' out >/dev/null ||
+    dsdn market workers --json >out 2>err && jq -e 'any(.details.list[].attestation.claimed; .device == "NVIDIA GB10" and .vram_mb > 0)' out >/dev/null ||
         { nap 1 && false; }
 }
 await has_attested || fail "no node attests the GPU with its memory: $(cat out err; tail -n 5 network/node-1.log)"

@@ -73,7 +73,7 @@ NEW=$(dsdn key payee.key)
 cut_off celestia
 until_shows v1 45831/metrics '^dsdn_fallback_active 1$'
 crash v4 # now each host must also certify its own batches
-run_step "dsdn transfer $NEW 1" laptop
+run_step "dsdn pay --yes $NEW 1" laptop
 run_step "dsdn-host run $node &" v4
 until_shows v4 45831/metrics '^dsdn_witness_signed_total [1-9]'
 "$lab" heal

@@ -68,7 +68,7 @@ echo "<h1>hello</h1>" >page.html
 # Each by a user of its own, at the same time; OBJECT and name are in FILE.object then.
 put() {
     export DSDN_HOME=$work/home.$1
-    dsdn init --genesis genesis.json >"$1.err" 2>&1 && timeout "$patience" dsdn upload --open "$1" >"$1.object" 2>"$1.err" ||
+    dsdn init --genesis genesis.json >"$1.err" 2>&1 && timeout "$patience" dsdn upload --public "$1" >"$1.object" 2>"$1.err" ||
         fail "upload of $1: $(cat "$1.err")"
 }
 put page.html &

@@ -23,7 +23,7 @@ for server in plain restic; do
     [ $server = plain ] || mode=(--with restic)
     must dsdn backup enrol $server --limit 100 -o $server.ticket
     must dsdn init --join "$ticket" --home $server
-    must dsdn backup --ticket $server.ticket --home $server
+    must dsdn backup --install-key $server.ticket --home $server
     must dsdn backup etc srv --lock 30d --nightly --home $server "${mode[@]}"
     passes_in_silence $server --lock 30d
 done

@@ -147,7 +147,7 @@ answers 0 '.type == "workload" and (.output_hash | hex)' dsdn status "$workload"
 answers 6 '$a.summary.error.code == "INCOMPLETE"' dsdn cancel "$workload" --json
 
 # ---- tokens, events and nodes ----
-answers 0 '.to == env.other and .amount == "150000000" and (.fee | units)' dsdn transfer "$other" 1.5 --json
+answers 0 '.to == env.other and .amount == "150000000" and (.fee | units)' dsdn pay --yes "$other" 1.5 --json
 answers 0 '.balance == "150000000"' dsdn balance --owner "$other" --json
 answers 0 '(.unused | units) and .spaces[0].space == 0 and .deletion_ms > 0' dsdn rent --json
 answers 0 '.nonce == "1"' dsdn nonce --owner "$other" --json

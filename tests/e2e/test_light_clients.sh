@@ -77,7 +77,7 @@ for command in "status file" "verify file" "estimate file" rent "balance --json"
     light 0 a $command
 done
 light 0 a faucet
-light 0 a transfer "$(dsdn key 1.key)" 5
+light 0 a pay --yes "$(dsdn key 1.key)" 5
 light 0 a sync folder dsdn://backup
 light 0 b sync dsdn://backup restored
 diff -r folder restored || fail "the folder was not restored"
@@ -251,7 +251,7 @@ await answers 200 "$web/object/$page" && await answers 200 "$s3/photos/d" -T pag
 
 # ---- no validator signs, and the log begins at a checkpoint ----
 stop v2
-dsdn transfer "$(dsdn key 1.key)" 1 --home a >/dev/null 2>transfer.err &
+dsdn pay --yes "$(dsdn key 1.key)" 1 --home a >/dev/null 2>transfer.err &
 pid[transfer]=$!
 curl -fsS -m "$patience" "$s3/photos/e" -T page "${sigv4[@]}" &
 pid[request]=$!

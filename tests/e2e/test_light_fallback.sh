@@ -83,7 +83,7 @@ pid[writer]=$!
 stop v1
 mkdir folder && echo text >folder/page
 ends 0 dsdn sync folder dsdn://other --home full --full
-ends 0 dsdn transfer "$friend" 7 --home full --full
+ends 0 dsdn pay --yes "$friend" 7 --home full --full
 ends 0 dsdn upload folder/page --public --home full --full
 read -r page _ <out
 readers=()

@@ -29,13 +29,13 @@ succeeds dsdn init --join "$peer" --genesis genesis.json
 
 is_light() { dsdn balance --key friend.key >out 2>err && file_has "trusting 1 of 1 validators" err; }
 await is_light || fail "the home is not light: $(<err)"
-ends 0 dsdn transfer "$friend" 1
+ends 0 dsdn pay --yes "$friend" 1
 await is_light && says 1.00000000 || fail "the payment is not proven: $(<err)"
 
 # The newest signed root now lacks a payment that this home has seen.
 kill "${pid[validator]}" && wait "${pid[validator]}"
 unset "pid[validator]"
-ends 0 dsdn transfer "$friend" 2 --full
+ends 0 dsdn pay --yes "$friend" 2 --full
 ends 0 dsdn balance --key friend.key
 says 3.00000000
 exit $failed

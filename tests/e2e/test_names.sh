@@ -78,11 +78,11 @@ store one notes --type text/plain
 
 # A public file keeps its object when it becomes current again.  The two spellings of the name are one name.
 composed=$'caf\xc3\xa9' decomposed=$'cafe\xcc\x81'
-store menu "$composed" --open
+store menu "$composed" --public
 public=$object
-store other "$decomposed" --open --home second
+store other "$decomposed" --public --home second
 gives other "$composed"
-store menu "$composed" --open
+store menu "$composed" --public
 [ "$object" = "$public" ] || fail "a public file has changed its object"
 gives menu "$decomposed" --home second
 
@@ -121,9 +121,9 @@ refuses 2 "neither an object" dsdn get "$composed" -o -
 
 # ---- tokens
 friend=$(dsdn key friend.key)
-ends 0 dsdn transfer "$friend" 2.5
+ends 0 dsdn pay --yes "$friend" 2.5
 [ "$(dsdn balance --owner "$friend")" = 2.50000000 ] || fail "the friend has $(dsdn balance --owner "$friend")"
-refuses 6 "at most 2." dsdn transfer "$(dsdn keys)" 2.6 --key friend.key
+refuses 6 "at most 2." dsdn pay --yes "$(dsdn keys)" 2.6 --key friend.key
 refuses 6 "within the next ten minutes" dsdn rent withdraw 1000
 ends 0 dsdn rent withdraw "$(grep -oE '[0-9]+\.[0-9]+' err | head -1)"
 ends 0 dsdn rent withdraw all
@@ -134,7 +134,7 @@ ends 0 dsdn rent pay 0.01 # for hours: the minute that is left would end at some
 mkdir friend && cp -p "$DSDN_HOME"/{network,genesis.json} friend && cp -p friend.key friend/key
 export DSDN_HOME=$work/friend
 ends 0 dsdn rent auto off
-store lost diary --open
+store lost diary --public
 withdraws() {
     local units
     units=$(dsdn rent 2>err | sed -n 's/^rent .* and 0\.0*\([0-9]*\) of them.*/\1/p')

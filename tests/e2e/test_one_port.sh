@@ -1,5 +1,5 @@
 #!/bin/bash
-# Hosts that run two daemons change to dsdn-host one by one, by the commands of docs/reference/earlier-releases.md. Fallback works in between and
+# Hosts that run two daemons change to dsdn-host one by one, by the commands of docs/reference/manual-setup.md. Fallback works in between and
 # afterwards, and then only the peer ports are open.
 # usage: test_one_port.sh DIRECTORY with the programs
 # shellcheck disable=SC2317 # await calls functions
@@ -10,7 +10,7 @@ set -u
 . "$(dirname "$0")/../harsh/periods.sh"
 block_ms=${DSDN_BLOCK_MS:-500}
 mapfile -t periods < <(harsh_parameters "$block_ms")
-mapfile -t steps < <(sed -n '/^## Move a validator host to one port/,/^## /p' "$(dirname "$0")/../../docs/reference/earlier-releases.md" |
+mapfile -t steps < <(sed -n '/^## Move a validator host to one port/,/^## /p' "$(dirname "$0")/../../docs/reference/manual-setup.md" |
     sed -n 's/^   \(mv\|cp\|dsdn-host\) /\1 /p')
 PATH=$(realpath "$1"):$PATH
 work=$(in_memory)

@@ -121,7 +121,7 @@ says 'the account can spend 0.00000000; nothing was done' err
 ends 2 "${by_url[@]}" node adopt "$CODE1"
 says 'has another operator' err
 [ ! -e node4/node/adoption.operator ] || fail "the code was used up without a transaction"
-ends 0 on laptop dsdn transfer "$second" 600
+ends 0 on laptop dsdn pay --yes "$second" 600
 
 # The node signs, but the transaction gets nowhere.  The code stays this operator's, also after a restart.
 env -C coordinator "$lab" on coordinator dsdn --home by-url node adopt "$code" --addr "$address" >out 2>err </dev/null &
@@ -169,5 +169,5 @@ head -c 1000 /dev/urandom >laptop/later.txt
 ends 0 on laptop timeout "$patience" dsdn upload later.txt
 await on coordinator dsdn peers invite --data data >ticket 2>err || fail "invite: $(<err)"
 ends 0 on laptop dsdn init --home newcomer --join "$(<ticket)"
-ends 0 on laptop timeout "$patience" dsdn transfer "$second" 1 --home newcomer --key .dsdn/key
+ends 0 on laptop timeout "$patience" dsdn pay --yes "$second" 1 --home newcomer --key .dsdn/key
 must

@@ -154,7 +154,7 @@ verify=(dsdn-replay --verify "$da" --genesis genesis.json --state state)
 ends 0 "${verify[@]}"
 user=(--home user --da "$url" --coordinator "http://127.0.0.1:$(free_port)")
 succeeds dsdn init --genesis genesis.json "${user[@]}"
-ends 0 dsdn nonce "${user[@]}" --patience "$patience"
+ends 0 dsdn nonce "${user[@]}" --timeout "$patience"
 [ -n "$(ls -A user/follow/heights)" ] || fail "no height is cached"
 first=$(tr -d ' ' <genesis.json | text da_start /dev/stdin)
 kill -KILL $devnet && wait $devnet 2>/dev/null
@@ -163,7 +163,7 @@ ends 3 "${verify[@]}"
 ends 0 dsdn nonce "${user[@]}" # while the new chain is shorter than the cached heights, it looks like a node that is behind
 says "no recent block" err
 call devnet.Produce '[200]' >produced
-refuses 3 "trusted chain" dsdn nonce "${user[@]}" --patience 6
+refuses 3 "trusted chain" dsdn nonce "${user[@]}" --timeout 6
 kill -KILL $devnet && wait $devnet 2>/dev/null
 start_devnet --blocks demand --home backup
 refuses 6 "is behind" "${verify[@]}"

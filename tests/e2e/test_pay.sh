@@ -103,8 +103,8 @@ billed() {
 }
 await computed || fail "no result: $(cat err work)"
 # Tokens go between the payer and the operator, which is suspicious but holds nothing up.
-ends 0 dsdn transfer "$(dsdn key network/operator/key)" 100
-ends 0 dsdn transfer "$(dsdn keys)" 100 --home network/operator
+ends 0 dsdn pay --yes "$(dsdn key network/operator/key)" 100
+ends 0 dsdn pay --yes "$(dsdn keys)" 100 --home network/operator
 await billed || fail "no receipt for computing: $(cat err work)"
 ends 0 dsdn receipt "$(member workload <work)" -o optimistic.json
 for n in 1 2 3 4; do "$run" again $n; done

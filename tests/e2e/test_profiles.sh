@@ -58,7 +58,7 @@ list_has() { on laptop dsdn-validator operators --json >list 2>list.log && jq -e
 echo "$SECONDS s: a user"
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger
 OPERATOR=$(<stranger.out)
-run_step "dsdn transfer $OPERATOR 2000" laptop
+run_step "dsdn pay --yes $OPERATOR 2000" laptop
 if [ -n "$is_closed" ]; then
     list_has '.market_listed_only and (.operators | length) == 6' || fail "the first list is $(<list)"
     run_step "dsdn-node --join $TICKET &" v8

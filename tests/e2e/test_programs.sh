@@ -50,9 +50,9 @@ cc -O1 -o dynamic tool.c || fail "compiling"
 for word in "add 20 22" "crash" "loop" "fork" "write" "wait 4"; do echo "$word" >"${word%% *}"; done
 
 # ---- on this machine
-dsdn run dynamic --here 2>err && fail "a program that is not static"
+dsdn run dynamic --local 2>err && fail "a program that is not static"
 grep -q "is not static" err || fail "a program that is not static: $(cat err)"
-dsdn run tool --here --input add >out 2>err
+dsdn run tool --local --input add >out 2>err
 if grep -q "cannot sandbox programs" err; then
     skip "$(cat err)"
 fi
@@ -60,18 +60,18 @@ fi
 to add" ] || fail "here: $(cat out err)"
 mkdir root && cp tool root/main
 tar --format=ustar -C root -cf tool.tar .
-[ "$(dsdn run tool.tar --here --input add -q)" = 42 ] || fail "an archive"
-ends 0 dsdn run tool --here --input add --steps 5
+[ "$(dsdn run tool.tar --local --input add -q)" = 42 ] || fail "an archive"
+ends 0 dsdn run tool --local --input add --steps 5
 says "--steps has no effect" err
 cp tool foreign && printf '\363' | dd of=foreign bs=1 seek=18 conv=notrunc status=none # RISC-V
-refuses 4 "built for another processor: this machine runs" dsdn run foreign --here
+refuses 4 "built for another processor: this machine runs" dsdn run foreign --local
 refuses 4 "nodes run only x86-64 programs" dsdn run foreign
 if can_run "a Go program" go; then
     printf 'package main\nfunc main() { c := make(chan int); go func() { c <- 42 }(); println(<-c) }\n' >main.go
     # Compiling the runtime takes 15 s, so it is cached beside the C objects.
     cache=$(ccache --get-config cache_dir)/dsdn-go && [[ $cache = /* ]] && mkdir -p "$cache" && [ -w "$cache" ] || cache=$work/go-cache
     CGO_ENABLED=0 GOCACHE=$cache go build -gcflags='all=-N -l' -o go-tool main.go || fail "compiling Go"
-    ends 0 dsdn run go-tool --here
+    ends 0 dsdn run go-tool --local
     says 42 err
 fi
 

@@ -50,7 +50,7 @@ run_step "dsdn committee" laptop
 (($(grep -c offline laptop.out) == 1)) || fail "the committee hides the lost host: $(<laptop.out)"
 until_shows v2 45831/metrics '^dsdn_margin_lacking.function="fallback". 1$'
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger
-run_step "dsdn transfer $(<stranger.out) 10" laptop
+run_step "dsdn pay --yes $(<stranger.out) 10" laptop
 run_step "dsdn upload genesis.json" stranger
 until_shows v2 45831/metrics '^dsdn_members_spare 0$'
 until_shows v2 45861/ready '"ready":true'

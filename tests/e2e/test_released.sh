@@ -27,14 +27,11 @@ same "an archive of format 2" $generated "$(root --verify --expect-root $generat
 same "the same as a stream" $generated "$(root --verify --expect-root $generated - <log-2.dsdn)"
 # The content hash covers the format number and, unlike the file, does not depend on the version of libzstd.
 content_hash() { tail -c 100 "$1" | od -An -tx1 -N32; }
-"$bin/dsdn-replay" export log-2.dsdn --archive-format 1 -o one.dsdn 2>>messages
 "$bin/dsdn-replay" export log.dsdn -o two.dsdn 2>>messages
-same "format 1, written today" "$(content_hash log.dsdn)" "$(content_hash one.dsdn)"
 same "format 2, written today" "$(content_hash log-2.dsdn)" "$(content_hash two.dsdn)"
-head -c -200 one.dsdn >cut.dsdn.partial
-"$bin/dsdn-replay" export log.dsdn --resume --archive-format 2 -o cut.dsdn 2>>messages && same "resuming in another format" refused resumed
+head -c -200 log.dsdn >cut.dsdn.partial
 "$bin/dsdn-replay" export log.dsdn --resume -o cut.dsdn 2>>messages
-cmp one.dsdn cut.dsdn || bad=1
+same "format 1, resumed today" "$(content_hash log.dsdn)" "$(content_hash cut.dsdn)"
 same "a log directory" $generated "$(root --verify --expect-root $generated directory)"
 same "a checkpoint and the rest" $generated "$(root --from checkpoint:batch-2.ckp log.dsdn)"
 "$bin/dsdn-replay" checkpoint create log.dsdn --at seq:2 -o again.ckp >/dev/null

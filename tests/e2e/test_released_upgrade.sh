@@ -72,11 +72,11 @@ diff asked <(printf '%s\n' daemon-reload "restart $service") || fail "the chapte
 not_run systemctl
 
 while read -r name _ sum; do
-    ends 0 stored dsdn get --home user --patience "$patience" "$name" -o "$name"
+    ends 0 stored dsdn get --home user --timeout "$patience" "$name" -o "$name"
     sha256sum --quiet -c <<<"$sum  $name" || fail "$name has other bytes"
 done <files.tsv
 ends 0 stored dsdn upload --home user files.tsv
-ends 0 stored dsdn get --home user --patience "$patience" files.tsv -o again
+ends 0 stored dsdn get --home user --timeout "$patience" files.tsv -o again
 cmp files.tsv again || fail "a file that was stored after the upgrade"
 ends 0 dsdn-replay --verify coordinator/log --genesis genesis.json --require authorised
 exit $failed

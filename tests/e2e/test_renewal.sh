@@ -23,18 +23,18 @@ head -c 8M /dev/urandom >album/film
 
 # ---- a new user ----
 user=(--key user.key)
-ends 0 dsdn transfer "$(dsdn key user.key)" 10
+ends 0 dsdn pay --yes "$(dsdn key user.key)" 10
 ends 0 dsdn upload album/film "${user[@]}" --quiet
 says "the rent of your files now renews" err
 ends 0 dsdn sync album dsdn://album "${user[@]}"
 says "the rent of space 0 now renews" err
 expect '.funds | .renews and .deletion_ms / 1000 > now + 5 * 365 * 86400' "${user[@]}"
 ends 0 dsdn bucket withdraw all "${user[@]}"
-ends 0 dsdn transfer "$(dsdn key other.key)" 8 "${user[@]}" --quiet
+ends 0 dsdn pay --yes "$(dsdn key other.key)" 8 "${user[@]}" --quiet
 ! grep "deleted earlier" err || fail "it warns of a date that is two years away"
-ends 0 dsdn transfer "$(dsdn key other.key)" 1 "${user[@]}" --quiet
+ends 0 dsdn pay --yes "$(dsdn key other.key)" 1 "${user[@]}" --quiet
 says "your data is now deleted earlier" err
-ends 0 dsdn transfer "$(dsdn key user.key)" 1
+ends 0 dsdn pay --yes "$(dsdn key user.key)" 1
 ends 0 dsdn rent auto off "${user[@]}"
 ends 0 dsdn bucket create more --space 1 "${user[@]}"
 expect '(.funds.renews | not) and (.spaces | length == 2 and all(.limit == null))' "${user[@]}"

@@ -70,7 +70,7 @@ says "came back" cleaned
 ends 0 dsdn run echo.wasm --input input
 
 # ---- a date that was asked for, and that is too expensive to keep ----
-ends 0 dsdn transfer "$(dsdn key poor.key)" 1
+ends 0 dsdn pay --yes "$(dsdn key poor.key)" 1
 poor() { dsdn "$@" --key poor.key; }
 ends 0 poor rent auto off
 mkdir notes && cp letter notes/

@@ -22,7 +22,7 @@ nowhere "the laptop has a validator's key" -Fe "$(cat v[1-4]/data/key)" -- lapto
 
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger
 NEW=$(<stranger.out)
-run_step "dsdn transfer $NEW 1001000" laptop
+run_step "dsdn pay --yes $NEW 1001000" laptop
 run_step "dsdn validator stake 1000000 --yes" stranger
 head -c 100000 /dev/urandom >stranger/file
 run_step "dsdn upload file" stranger

@@ -34,6 +34,6 @@ for host in v5 v6; do
 done
 destroy stranger
 destroy v3
-run_step "dsdn transfer $HEIR 1" laptop
+run_step "dsdn pay --yes $HEIR 1" laptop
 audit
 exit $failed

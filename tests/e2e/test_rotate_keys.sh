@@ -30,7 +30,7 @@ says "a coordinator's data directory" err
 ends 0 rotate second
 says "${key[second]}" out
 says "still a founder" err
-succeeds as user transfer "${key[poor]}" 1
+succeeds as user pay --yes "${key[poor]}" 1
 row_is head ".authority == \"${key[second]}\"" || fail "the second key is not the sequencer"
 
 # The command is killed before the coordinator has seen it, and the coordinator in the middle of the hand-off.

@@ -86,7 +86,7 @@ for language in ${languages:-rust go node python c}; do
     [ -z "$lacking" ] || { skipped "$language" "needs $lacking"; continue; }
     mkdir "$language" && mkdir -m 700 "$language/home"
     cp network/user/{genesis.json,network} "$language/home"
-    succeeds dsdn transfer --home network/user "$(dsdn key "$language/home/key")" 10000
+    succeeds dsdn pay --yes --home network/user "$(dsdn key "$language/home/key")" 10000
     (cd "$language" && DSDN_HOME=$PWD/home try "$language") >"$language.log" 2>&1 &
     job[$language]=$!
 done

@@ -33,7 +33,7 @@ contract=$(rows contract | jq -r .contract)
 # ---- a workload runs in it, without a fee ----
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$guest"
 echo "one two three" >text
-dsdn run words.wasm --here --input text >expected 2>/dev/null
+dsdn run words.wasm --local --input text >expected 2>/dev/null
 as buyer run words.wasm --input text --contract "$contract" --copies 1 >answer 2>err || fail "the workload does not run: $(cat err)"
 cmp -s expected answer || fail "the answer differs: $(cat answer)"
 row_is workload ".contract == \"$contract\" and .state == 2 and .escrow == \"0\"" || fail "not in the contract: $(rows workload)"

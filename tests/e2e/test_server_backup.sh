@@ -112,9 +112,9 @@ cmp "$data/tool" "recovered$work/$data/tool" || fail "the locked snapshot has lo
 
 # ---- an account that is nearly empty ----
 mkdir poor && cp "$DSDN_HOME"/{network,genesis.json} poor && head -c 100M /dev/zero >server/large
-ends 0 dsdn transfer "$(dsdn key poor/key)" 0.8 --yes
+ends 0 dsdn pay "$(dsdn key poor/key)" 0.8 --yes
 refuses 6 "nothing was uploaded" dsdn backup "$data" dsdn://web --lock 30d --home poor
-ends 0 dsdn transfer "$(dsdn key poor/key)" 2.2 --yes
+ends 0 dsdn pay "$(dsdn key poor/key)" 2.2 --yes
 refuses 6 "nothing was uploaded" dsdn backup server dsdn://web --lock 9y --home poor
 [ "$(dsdn balance --home poor)" = 3.00000000 ] || fail "the refused backup has cost tokens"
 refuses 0 "pay for only about" dsdn backup server dsdn://web --lock 9y --home poor --exclude large --quiet

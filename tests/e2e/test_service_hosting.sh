@@ -69,7 +69,7 @@ is_idle() { before=$(balance) && await_save && await_save && [ "$(balance)" = "$
 drain_to() { # TOKENS
     local surplus
     surplus=$(balance | awk -v left="$1" '{ printf "%.8f", $1 / 1e8 - left }')
-    dsdn transfer --key data.key "$(dsdn key "$DSDN_HOME/key")" "$surplus" >out 2>err </dev/null
+    dsdn pay --yes --key data.key "$(dsdn key "$DSDN_HOME/key")" "$surplus" >out 2>err </dev/null
 }
 await is_idle || fail "saves without a change cost tokens"
 # Without its payer, the space lives on its balance and can run dry.

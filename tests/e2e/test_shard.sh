@@ -235,6 +235,8 @@ refuses 6 "starts after --to" dsdn-replay shard plan "$da" --genesis genesis.jso
 for shards in 1 7; do sharded "$da" --genesis genesis.json --shards $shards; done
 nowhere "the token is in the plan" -Fe "$DA_AUTH_TOKEN" -- p
 merges p --source celestia:http://127.0.0.1:"$(free_port)" # the merge needs no node
+merges p --state kept && merges p --state kept
+[ "$(ls kept)" = merge ] || fail "the merge does not keep its log apart: $(ls kept)"
 flip p/3.heights 20
 repeats 3 "3.heights is not the file that the task wrote" p
 

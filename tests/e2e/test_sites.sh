@@ -19,7 +19,7 @@ status_is() { # STATUS HOST PATH [CURL-OPTION...]: the body is in ./answer, the 
 gets() { status_is "$@" || fail "${*:2}: $got, not $1 ($(head -c 300 answer))"; }
 comes() { await status_is "$@" || fail "${*:2}: stays $got, not $1 ($(head -c 300 answer))"; }
 publish() { # FOLDER: sets hash and label
-    ends 0 dsdn upload --open "$1"
+    ends 0 dsdn upload --public "$1"
     read -r hash label <out
     label=${label#http://}
     label=${label%%.*}

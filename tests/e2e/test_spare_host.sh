@@ -35,12 +35,12 @@ until_shows v5 45831/status '"member":[1-9]'
 await in_quorum "$spare" || give_up "the spare does not enter the quorum set"
 run_step "dsdn balance" stranger
 crash v2
-run_step "dsdn transfer $NEW 77" laptop
+run_step "dsdn pay --yes $NEW 77" laptop
 is_paid() { on stranger dsdn balance --json | grep -q '"7700000000"'; }
 await is_paid || fail "a light client gets no signed root"
 cut_off celestia
 until_shows v5 45831/metrics '^dsdn_fallback_active 1$'
-run_step "dsdn transfer $NEW 1" laptop
+run_step "dsdn pay --yes $NEW 1" laptop
 "$lab" heal
 for n in 3 4 5; do until_shows v$n 45831/metrics '^dsdn_fallback_active 0$'; done
 

@@ -8,7 +8,7 @@ profile=""
 add_key founder heir spare q1 q2 q3
 add_account user 10
 start_network 0 --founder "${key[founder]}" --validator "${key[q1]}" --validator "${key[q2]}" --validator "${key[q3]}"
-succeeds as user transfer "${key[heir]}" 1
+succeeds as user pay --yes "${key[heir]}" 1
 stop coordinator
 mv coordinator thief && mv coordinator.key thief.key
 publisher=(dsdn-coordinator --genesis genesis.json --da "$da" --token-file token.write --poll 50 "${coordinator_options[@]}")
@@ -38,7 +38,7 @@ is_overdue() { fetch "http://127.0.0.1:${port[$1]}/metrics" | grep -q "^dsdn_seq
 set_rotation 1 --direct --da "$url" --token-file token.write
 for name in q1 q2 q3; do await is_overdue $name 1 || fail "$name does not find the sequencer overdue"; done
 succeeds "${dismiss[@]}"
-succeeds as user transfer "${key[heir]}" 2
+succeeds as user pay --yes "${key[heir]}" 2
 row_is head ".authority == \"${key[heir]}\"" || fail "the new key is not the sequencer"
 
 refuses 3 "rotation is 1" dsdn-coordinator rotate-key spare.key --data coordinator

@@ -76,7 +76,7 @@ ends 0 dsdn ls -qr dsdn://my-photos --json
 [ "$(jq '.details.entries | length' out)" = 3 ] || fail "not three keys: $(cat out)"
 
 # ---- a site ----
-ends 0 dsdn upload -q --open site
+ends 0 dsdn upload -q --public site
 [[ $(cat out) =~ ^[0-9a-f]{64}\ http://[a-z2-7]{52}\.localhost:45850/$ ]] || fail "not a site's line: $(cat out)"
 refuses 1 "is public" dsdn sync "My Photos" dsdn://site
 

@@ -58,7 +58,7 @@ pid[poller]=$!
 # can take them over.
 for file in one two; do
     head -c 1500000 /dev/urandom >$file
-    dsdn upload $file --open --copies 4 --patience "$patience" -q >$file.object 2>$file.err &
+    dsdn upload $file --public --copies 4 --timeout "$patience" -q >$file.object 2>$file.err &
     pid[$file]=$!
 done
 for file in one two; do
@@ -66,7 +66,7 @@ for file in one two; do
     unset "pid[$file]"
 done
 succeeds "$run" wipe 3
-ends 0 dsdn get one -o back --patience "$patience"
+ends 0 dsdn get one -o back --timeout "$patience"
 cmp one back || fail "the download has other bytes"
 await curl -sfm "$patience" -o served "$gateway/object/$(cut -c1-64 two.object)" && cmp two served || fail "the gateway does not serve the file"
 repaired() { [ "$(find network/node-3/chunks/objects -type f | wc -l)" -ge 4 ]; }
@@ -75,9 +75,9 @@ await repaired || fail "node 3 does not fetch its replicas: $(tail -3 network/no
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first,-z,stack-size=1048576 -o words.wasm \
     "$source_dir/docs/examples/guest/words.c"
 echo "one two three" >input
-ends 0 dsdn run words.wasm --input input --patience "$patience"
+ends 0 dsdn run words.wasm --input input --timeout "$patience"
 says "3 words"
-ends 0 dsdn delete one --patience "$patience"
+ends 0 dsdn delete one --timeout "$patience"
 
 # ---- mirror and dashboards have followed
 mirrored() { [ "$(sql "SELECT count(*) FROM dsdn.event WHERE type = 'ExecutionCommitted'" 2>/dev/null)" = 1 ]; }

@@ -24,12 +24,12 @@ ends 0 dsdn bucket withdraw all
 
 # ---- the account is empty too ----
 account=$(dsdn key dev/user/key)
-ends 0 dsdn transfer "$(dsdn key dev/operator/key)" all --yes
+ends 0 dsdn pay "$(dsdn key dev/operator/key)" all --yes
 refuses 6 "are missing" dsdn bucket compact notes
 [ "$(paid_mib)" -lt 16 ] || fail "$(dsdn bucket status notes)"
 
 # ---- it has tokens again ----
-ends 0 dsdn transfer "$account" 1000 --yes --home dev/operator
+ends 0 dsdn pay "$account" 1000 --yes --home dev/operator
 ends 0 dsdn bucket compact notes
 says "tokens to space 0" err
 says "merged: "

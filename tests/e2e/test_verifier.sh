@@ -19,7 +19,6 @@ needs node "$dist/verifier.html"
 generate() { succeeds dsdn-replay generate --seed 7 --protocol 4.0.0 --events-per-batch 50 "$@"; }
 generate --events 200 -o format-2.dsdn
 generate --events 400 -o long.dsdn
-succeeds dsdn-replay export format-2.dsdn --archive-format 1 -o format-1.dsdn
 succeeds dsdn-replay export format-2.dsdn --from seq:2 -o range.dsdn
 succeeds archive_cut format-2.dsdn forged.dsdn 0 0 2
 bench_file 100 >bench.bin

@@ -11,6 +11,7 @@
 #include "sinks/transfer/frame.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/proof.h"
+#include "tests/support/archive_format_1.h"
 
 #include <sys/stat.h>
 
@@ -180,10 +181,10 @@ static void archives(uint32_t version)
         struct dsdn_error error = DSDN_ERROR_INIT;
         struct dsdn_archive_writer *w;
         struct dsdn_archive_options options = {
-            .genesis = {network, sizeof network}, .first = form == 3 ? 7 : 0, .unchecked = true, .version = version};
+            .genesis = {network, sizeof network}, .first = form == 3 ? 7 : 0, .unchecked = true};
         char name[32];
         disk_init(&d);
-        CHECK_OK(dsdn_archive_create(&d.io, "a.dsdn", &options, &w, &error), &error);
+        CHECK_OK(archive_create_in_format(version, &d.io, "a.dsdn", &options, &w, &error), &error);
         for (unsigned i = 0; i < form; i++) {
             const struct dsdn_view *b = &story->batches[form == 5 ? 1 : i + 4];
             if (i % 2)

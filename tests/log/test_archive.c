@@ -1046,8 +1046,8 @@ static void versions_hash_as_documented(void **state)
     struct dsdn_archive_resumed report;
     memory_init(&m, 1u << 20);
     small_script(&s);
-    for (s.version = 0; s.version <= 2; s.version++) {
-        const uint32_t version = s.version ? s.version : 1; /* what a program written for an earlier release gets */
+    for (uint32_t version = 1; version <= 2; version++) {
+        s.version = version;
         memory_write(&m, &s, 0, NULL);
         expect_documented_hashes(&m, version);
         m.len /= 2;
@@ -1058,9 +1058,6 @@ static void versions_hash_as_documented(void **state)
         dsdn_archive_writer_close(w);
         expect_documented_hashes(&m, version);
     }
-    struct dsdn_archive_options options = script_options(&s);
-    m.exists = false;
-    assert_int_equal(dsdn_archive_create(&m.io, MEMORY_PATH, &options, &w, NULL), DSDN_E_USAGE);
     script_free(&s);
     memory_free(&m);
 }

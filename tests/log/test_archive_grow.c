@@ -1,4 +1,5 @@
 /* A finished archive grows: what it then holds, what that costs, and what a crash or a full disk at any call leaves. */
+#include "tests/support/archive_format_1.h"
 #include "tests/support/io_fault.h"
 
 #include "log/archive.h"
@@ -55,9 +56,9 @@ static struct dsdn_archive_memo make_old(uint32_t version, uint64_t proofs)
 {
     struct dsdn_archive_writer *w;
     struct dsdn_archive_memo memo;
-    const struct dsdn_archive_options options = {.genesis = {genesis, sizeof genesis}, .version = version};
+    const struct dsdn_archive_options options = {.genesis = {genesis, sizeof genesis}};
     unlink(file.text);
-    assert_int_equal(dsdn_archive_create(&dsdn_io_system, file.text, &options, &w, NULL), DSDN_OK);
+    assert_int_equal(archive_create_in_format(version, &dsdn_io_system, file.text, &options, &w, NULL), DSDN_OK);
     assert_false(add_proofs(w, 0, proofs - 1) || add_batches(w, 0, OLD, NO_FORK) || add_proofs(w, proofs - 1, proofs));
     assert_int_equal(dsdn_archive_finish(w, NULL, NULL), DSDN_OK);
     dsdn_archive_memo(w, &memo);

@@ -88,7 +88,7 @@ static void add_blob(struct dsdn_archive_writer *w, enum dsdn_archive_kind kind,
 static void write_certified(const char *path)
 {
     static uint8_t large[3 << 20];
-    struct dsdn_archive_options options = {.genesis = TEST_GENESIS, .unchecked = true, .version = 2};
+    struct dsdn_archive_options options = {.genesis = TEST_GENESIS, .unchecked = true};
     struct dsdn_archive_writer *w;
     must(dsdn_archive_create(&dsdn_io_system, path, &options, &w, test_error()));
     add_blob(w, DSDN_ARCHIVE_CERTIFICATE, 2, "a");

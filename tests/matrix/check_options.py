@@ -32,7 +32,6 @@ WITHOUT_EFFECT = {
     "--no-color": "changes only the terminal's output",
     "--preconfirmation": "judges a file by the decided verdict; test_false_preconfirmations.sh has its sources and short cuts",
     "--seed-from": "only obtains the number that --seed gives",
-    "export --archive-format": "is for copying a log, which gives no verdict",
     "export --resume": "likewise",
 }
 

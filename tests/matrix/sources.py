@@ -41,7 +41,7 @@ class Publisher:
     def __init__(self, history: History) -> None:
         self.history = history
         chain = history.chain
-        options = "--genesis genesis.json --archive-format 1 -o recorded.dsdn"
+        options = "--genesis genesis.json -o recorded.dsdn"
         output_of("dsdn-replay", "record", chain.source, *options.split(), *history.rules, statuses=(0, 3))
         self.proofs = {
             height: files.with_commit(proof, chain.commit(height) if height == 1 or height % STEP_EVERY == 0 else None)

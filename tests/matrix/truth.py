@@ -148,7 +148,7 @@ class Chain(NamedTuple):
 
     @classmethod
     def of(cls, node: Celestia) -> Chain:
-        output_of("dsdn-replay", "record", node.source, *"--genesis genesis.json --archive-format 1 --force -o recorded.dsdn".split())
+        output_of("dsdn-replay", "record", node.source, *"--genesis genesis.json --force -o recorded.dsdn".split())
         proofs = {height: files.with_commit(proof, None) for height, proof in files.read_proofs(Path("recorded.dsdn")).items()}
         return cls(proofs, {height: node.commit(height) for height in proofs})
 

@@ -100,9 +100,7 @@ class World:
 
     def publish(self) -> None:
         log = self.log
-        options = (
-            f"--genesis genesis.json --trusted-header {self.header(self.chain, self.head)} --archive-format 1 --force -o recorded.dsdn"
-        )
+        options = f"--genesis genesis.json --trusted-header {self.header(self.chain, self.head)} --force -o recorded.dsdn"
         output_of("dsdn-replay", "record", self.chain.source, *options.split())
         proofs = {
             height: files.with_commit(proof, self.chain.commit(height) if height == 1 or height % 4 == 0 else None)

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "log/archive/archive_format.h"
+#include "tests/support/archive_format_1.h"
 #include "tests/support/random.h"
 
 #include <errno.h>
@@ -36,7 +37,7 @@ struct script {
     uint64_t first, next, events;
     uint8_t genesis[32], prev[32], last[32];
     uint64_t random;
-    uint32_t version; /* of the file format; 0: the default */
+    uint32_t version; /* of the file format */
 };
 
 static inline void script_init(struct script *s, uint64_t first)
@@ -133,9 +134,7 @@ static inline int script_play(const struct script *s, struct dsdn_archive_writer
 
 static inline struct dsdn_archive_options script_options(const struct script *s)
 {
-    struct dsdn_archive_options options = {.genesis = {fixture_genesis, sizeof fixture_genesis},
-                                           .first = s->first,
-                                           .version = s->version};
+    struct dsdn_archive_options options = {.genesis = {fixture_genesis, sizeof fixture_genesis}, .first = s->first};
     memcpy(options.prev, s->prev, 32);
     return options;
 }
@@ -396,7 +395,7 @@ static inline void memory_write(struct memory *m, const struct script *s, size_t
     struct dsdn_archive_writer *w;
     struct dsdn_archive_options options = script_options(s);
     m->exists = false;
-    if (dsdn_archive_create(&m->io, MEMORY_PATH, &options, &w, &error) ||
+    if (archive_create_in_format(s->version, &m->io, MEMORY_PATH, &options, &w, &error) ||
         script_play(s, w, 0, s->cnt, sync_every, NULL, &error) || dsdn_archive_finish(w, info, &error))
         fail_msg("%s", error.message);
     dsdn_archive_writer_close(w);

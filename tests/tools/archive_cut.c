@@ -68,7 +68,6 @@ int main(int argc, char **argv)
     if (!rc) {
         options.genesis = in->genesis;
         options.first = in->first;
-        options.version = dsdn_archive_info(in)->version;
         memcpy(options.prev, dsdn_archive_info(in)->prev, 32);
     }
     if (!rc) rc = dsdn_archive_create(&dsdn_io_system, argv[2], &options, &out, &error);

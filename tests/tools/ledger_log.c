@@ -108,7 +108,7 @@ static void found(const struct dsdn_catalogue *catalogue, const char *path)
                                              .tss_transcript = zero};
     must(dsdn_rules_found(catalogue, &event, &profile, &error));
     must(dsdn_genesis_encode(&genesis, &event, &error));
-    struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len}, .version = 2};
+    struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len}};
     must(dsdn_archive_create(&dsdn_io_system, path, &options, &archive, &error));
     memcpy(header.genesis, genesis.hash, 32);
     memcpy(header.prev, genesis.hash, 32);

@@ -21,7 +21,7 @@ const terms = (x) => both(capital(x.tier), x.linux ? note(x.images ? 'with image
 
 /** @param {any} a */
 const attestation = (a) => (!a ? '–' : both(`${a.score} of 100`, note(a.passed ? `measured ${count(a.mflops)} MFLOP/s` : 'no valid benchmark',
-  ...(a.device ? ['; claims ', foreign(a.device), a.gpu === 'measured' ? ', which its speed supports' : ', which no benchmark supports'] : []))));
+  ...(a.claimed.device ? ['; claims ', foreign(a.claimed.device), a.gpu === 'measured' ? ', which its speed supports' : ', which no benchmark supports'] : []))));
 
 /** Each list, with its route.  @type {{route: string, title: string, remark: string, empty: string, heads: string[], row: (x: any) => import('./parts.js').Child[]}[]} */
 const lists = [

@@ -110,7 +110,7 @@ const access = (f) => (f.deleted ? badge('Deleted', 'bad') : badge((f.public ? '
 
 /** @param {Visit} visit @param {any} data */
 const filesCard = (visit, data) => listCard(visit, {id: 'files', title: 'Files',
-  remark: 'Newest first, with the IDs that dsdn list prints. Names and contents are not in the log.',
+  remark: 'Newest first, with the IDs that dsdn ls prints. Names and contents are not in the log.',
   heads: ['File', 'Owner', 'Access', '#Size', '#Chunks', '#Copies wanted', '#Declared (UTC)'],
   rows: data.list.map((/** @type {any} */ f) => [both(link('file', f.key, brief(f.bucket ? f.key : f.id)), f.bucket ? note('part of a bucket') : null),
     accountLink(f.owner, true), access(f), size(f.size), count(f.chunks), count(f.copies), when(f.declared_ms)]), empty: 'No file has been stored.', next: data.next});

@@ -214,7 +214,6 @@ static void put_attestation(struct dsdn_text *t, const struct market_query *q, c
     put_flag(t, "passed", a->passed_until_ms > q->now_ms);
     dsdn_text_member_u64(t, "mflops", dsdn_attestation_mflops(a));
     put_flag(t, "flagged", a->flagged);
-    put_claim(t, a); /* where earlier releases have it */
     dsdn_text_member_string(t, "gpu", gpu_standing(q, a));
     dsdn_text_key(t, "claimed");
     dsdn_text_open(t, '{');

@@ -371,7 +371,7 @@ static int roll_back(struct launch *l, struct service_version *version, struct d
     if (s->deployed)
         memcpy(version->on, s->version.on, sizeof version->on); /* today's secrets go only to today's nodes */
     if (s->deployed && keep_of(&s->version) && !keep_of(version))
-        rc = keep_turn_on(version, keep_of(&s->version), error); /* an old node would lack the files */
+        rc = keep_turn_on(version, keep_of(&s->version), error); /* a rollback does not turn keeping off */
     s->deployment = *d;
     s->version = *version;
     if (!rc) rc = owned_prepare(s, error);

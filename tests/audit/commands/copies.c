@@ -74,7 +74,7 @@ static void join_logs(const char *name, const char *other, uint64_t cut)
     struct dsdn_buffer buffer = {0};
     struct dsdn_record record;
     for (int i = 0; i < 2; i++) assert_int_equal(dsdn_archive_open(&dsdn_io_system, i ? other : "log", 0, &sources[i], NULL), DSDN_OK);
-    struct dsdn_archive_options options = {.genesis = sources[0]->genesis, .unchecked = cut < BATCHES, .version = DSDN_ARCHIVE_VERSION};
+    struct dsdn_archive_options options = {.genesis = sources[0]->genesis, .unchecked = cut < BATCHES};
     assert_int_equal(dsdn_archive_create(&dsdn_io_system, name, &options, &w, NULL), DSDN_OK);
     for (uint64_t s = 0; s < BATCHES; s++) {
         assert_int_equal(dsdn_source_seek(sources[s >= cut], s, NULL), DSDN_OK);
@@ -206,7 +206,6 @@ static void an_archive_can_go_to_standard_output(void **state)
     assert_int_equal(last.out_len, 0);
     fails(audit_export, ON("log", .output = "-", .resume = true), DSDN_E_USAGE, "--resume needs a file");
     fails(audit_export, ON("log", .output = "dir/", .resume = true), DSDN_E_USAGE, "--resume works with an archive");
-    fails(audit_export, ON("log", .output = "dir/", .archive_format = 1), DSDN_E_USAGE, "--archive-format works with an archive");
 }
 
 /* An unfinished archive keeps only whole frames of a megabyte. */
@@ -221,7 +220,6 @@ static void an_interrupted_export_continues_to_the_same_bytes(void **state)
     fails(audit_export, ON("long", .output = "copy", .resume = true), DSDN_E_INTERRUPTED, "");
     struct stat partial;
     assert_true(stat("copy.partial", &partial) == 0 && partial.st_size > 100000);
-    fails(audit_export, ON("long", .output = "copy", .resume = true, .archive_format = 1), DSDN_E_USAGE, "has format 2");
     succeeds(audit_export, ON("long", .output = "copy", .resume = true));
     assert_true(same_files("copy", "long") && !exists("copy.partial"));
 }

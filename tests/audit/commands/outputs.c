@@ -33,7 +33,7 @@ static void copy_batches(const char *from, const char *name, uint64_t end)
     struct dsdn_archive_writer *w;
     struct dsdn_buffer buffer = {0};
     struct dsdn_record record;
-    struct dsdn_archive_options options = {.version = DSDN_ARCHIVE_VERSION};
+    struct dsdn_archive_options options = {};
     assert_int_equal(dsdn_archive_open(&dsdn_io_system, from, 0, &source, NULL), DSDN_OK);
     options.genesis = source->genesis;
     assert_int_equal(dsdn_archive_create(&dsdn_io_system, name, &options, &w, NULL), DSDN_OK);
@@ -365,11 +365,11 @@ static void certificates_survive_every_kind_of_copy(void **state)
 {
     (void)state;
     succeeds(audit_export, ON(FIXTURE("takeover"), .output = "certified/"));
-    succeeds(audit_export, ON("certified", .output = "certified.dsdn", .archive_format = 1));
+    succeeds(audit_export, ON("certified", .output = "certified.dsdn"));
     succeeds(audit_replay, SIGNED("certified.dsdn", .verify = true));
     stop_after = 2;
-    fails(audit_export, ON("certified.dsdn", .output = "again", .archive_format = 1), DSDN_E_INTERRUPTED, "");
-    succeeds(audit_export, ON("certified.dsdn", .output = "again", .archive_format = 1, .resume = true));
+    fails(audit_export, ON("certified.dsdn", .output = "again"), DSDN_E_INTERRUPTED, "");
+    succeeds(audit_export, ON("certified.dsdn", .output = "again", .resume = true));
     assert_true(same_files("again", "certified.dsdn"));
     copy_batches("again", "uncertified", UINT64_MAX);
     fails(audit_replay, SIGNED("uncertified", .verify = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
@@ -742,8 +742,7 @@ static void each_option_of_generate_changes_the_log(void **state)
 {
 #define GENERATE(...) OPTIONS(.seed = 1, .events = 60, .output = "varied", .force = true, __VA_ARGS__)
     const struct audit_options rows[] = {GENERATE(.seed = 2), GENERATE(.signatures = 100),
-                                         GENERATE(.protocol = "2.0.0"), GENERATE(.families = "node"),
-                                         GENERATE(.archive_format = 1)};
+                                         GENERATE(.protocol = "2.0.0"), GENERATE(.families = "node")};
     (void)state;
     succeeds(audit_generate, GENERATE(.output = "usual", .quiet = true));
     assert_string_equal(last.err, "");

@@ -37,7 +37,7 @@ static void copy_proofs(const char *name)
     struct dsdn_archive_blob blob;
     struct dsdn_buffer buffer = {.len = 0};
     assert_int_equal(dsdn_archive_open(&dsdn_io_system, RECORDED, 0, &source, NULL), DSDN_OK);
-    struct dsdn_archive_options options = {.genesis = source->genesis, .version = DSDN_ARCHIVE_VERSION};
+    struct dsdn_archive_options options = {.genesis = source->genesis};
     assert_int_equal(dsdn_archive_create(&dsdn_io_system, name, &options, &w, NULL), DSDN_OK);
     for (uint64_t at = 0;
          !dsdn_archive_blob_next(source, &at, 1u << DSDN_ARCHIVE_PROOF, &buffer, &blob, NULL);)

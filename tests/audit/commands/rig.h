@@ -323,7 +323,7 @@ static inline struct made make_log(const char *name, struct flaws flaws)
     struct dsdn_roots roots;
     log_open(&l, &(struct log_options){.catalogue = &dsdn_catalogue, .primary = true, .members = flaws.other_network ? 3 : 0, .parameters = {{"attest_every", 4}}});
     struct dsdn_view genesis = {l.genesis.bytes, l.genesis.len};
-    log_must(&l, dsdn_archive_create(&dsdn_io_system, name, &(struct dsdn_archive_options){.genesis = genesis, .version = DSDN_ARCHIVE_VERSION}, &w, &l.error));
+    log_must(&l, dsdn_archive_create(&dsdn_io_system, name, &(struct dsdn_archive_options){.genesis = genesis}, &w, &l.error));
     dsdn_hex_encode(l.genesis.hash, 32, made.genesis);
     write_genesis(&l.genesis, formatted("%s.json", name));
     assert_int_equal(mkdir(formatted("%s.d", name), 0777), 0);

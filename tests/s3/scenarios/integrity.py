@@ -29,7 +29,7 @@ def wrong_leaf():
     wrong = altered.stat().st_size
     check(wrong, 'no node has served a wrong leaf')
     corrupt(4)
-    network.dsdn('get', 'dsdn://site/0', '-o', 'copy', '--patience', 10, home=network.new_home(), succeeds=False)
+    network.dsdn('get', 'dsdn://site/0', '-o', 'copy', '--timeout', 10, home=network.new_home(), succeeds=False)
     check(not Path('copy').exists(), 'a file with wrong bytes is left')
     return f'with three of four nodes altering {wrong} messages every byte is right; with all four the download fails'
 

@@ -137,7 +137,7 @@ class Gateway:
         self.data = Path(data or self.home / 's3')
         space = network.dsdn('s3', 'init', '--no-fund', '--quiet', '--data', self.data, home=self.home)
         if tokens:
-            network.dsdn('transfer', space, tokens)
+            network.dsdn('pay', space, tokens, '--yes')
         self.key = self.add_key('owner')
         Gateway.started.append(self)
         self.start(*options)

@@ -323,7 +323,7 @@ static void each_metric_has_its_own_source(void **unused)
     assert_has(samples(), "drill_good 0,");
     assert_has(samples(), "fallback_active 0,");
     ticks_ms = 9000, c.host.health = (struct health){.head = 1, .head_ms = 7000, .answered_ms = 6000};
-    mock.log = (struct dsdn_follow_status){.next = 4, .settled = 5, .rollbacks = 7, .refused = 9};
+    mock.log = (struct dsdn_follow_status){.rollbacks = 7, .refused = 9};
     dsdn_sys_head_edit(chain_state(&chain), 0)->event_count = 6, c.evidence = 8, c.self_dealing = 10;
     mock.pool = (struct dsdn_pool_stats){.waiting = 11, .waiting_bytes = 12, .expired = 13};
     for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++) mock.pool.answers[i] = 100 + i;
@@ -332,8 +332,8 @@ static void each_metric_has_its_own_source(void **unused)
     mock.away = true, mock.pending = 33, c.outage.rules.reconciled = 34, c.drills.ended_time_ms = 43000;
     d->told.done = 41, d->told.failed = 42, d->told.ended_ms = 1, d->told.certified_ms = 44;
     const char *text = samples();
-    assert_has(text, "head_height 1, head_age_seconds 2, node_silence_seconds 3, log_next_batch 4, "
-                     "log_settled_batch 5, log_events 6, log_rollbacks_total 7, log_evidence_total 8, "
+    assert_has(text, "head_height 1, head_age_seconds 2, node_silence_seconds 3, "
+                     "log_events 6, log_rollbacks_total 7, log_evidence_total 8, "
                      "log_refused_batches_total 9, self_dealing_suspected_total 10, pool_bundles 11, "
                      "mempool_size 11, pool_bytes 12, pool_expired_bundles_total 13,");
     for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++)

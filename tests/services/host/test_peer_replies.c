@@ -567,7 +567,7 @@ static void each_metric_has_its_own_counter(void **unused)
         {"dsdn_reach_checks_total", &mock.reach.checks},
         {"dsdn_reach_dial_backs_total", &mock.reach.dial_backs},
         {"dsdn_relay_circuits_total", &mock.relay.joined},
-        {"dsdn_relay_refused_total", &mock.relay.refused},
+        {"dsdn_relay_circuits_refused_total", &mock.relay.refused},
         {"dsdn_relay_bytes_total", &mock.relay.bytes},
         {"dsdn_gossip_live_messages", &mock.gossip.live},
         {"dsdn_gossip_live_bytes", &mock.gossip.live_bytes},

@@ -95,8 +95,8 @@ static void check_status_and_metrics(size_t waiting_bytes)
     GET(200, "/metrics");
     METRIC("head_height", celestia.height);
     SIM_CHECK(desk_metric("head_age_seconds") - age_ms / 1000 <= 1 && desk_metric("node_silence_seconds") <= 1, "times are not in seconds");
-    METRIC("log_next_batch", log.next);
-    METRIC("log_settled_batch", log.settled);
+    METRIC("log_next", log.next);
+    METRIC("log_settled", log.settled);
     METRIC("log_events", events);
     METRIC("log_evidence_total", 0);
     METRIC("pool_bundles", 1);
