@@ -71,7 +71,7 @@ ends 0 dsdn rent limit 7
 rent_has '.spaces[0].limit == "700000000" and .spaces[0].balance == "200000000"'
 ends 0 dsdn rent auto off
 rent_has '.funds.renews | not'
-ends 0 dsdn transfer "${key[friend]}" 3 --yes
+ends 0 dsdn pay "${key[friend]}" 3 --yes
 refused rent withdraw all
 
 echo "== protocol 2.0.0"
@@ -81,6 +81,6 @@ refused rent auto on
 refused market book
 ends 0 dsdn rent pay 5
 ends 0 dsdn rent renew
-ends 0 dsdn transfer "${key[friend]}" 3 --yes
+ends 0 dsdn pay "${key[friend]}" 3 --yes
 rent_has '.paid == "500000000"'
 finish

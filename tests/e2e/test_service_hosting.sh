@@ -73,7 +73,7 @@ drain_to() { # TOKENS
 }
 await is_idle || fail "saves without a change cost tokens"
 # Without its payer, the space lives on its balance and can run dry.
-ends 0 dsdn transfer "$(dsdn key data.key)" 5 --yes
+ends 0 dsdn pay "$(dsdn key data.key)" 5 --yes
 await dsdn rent auto off --key data.key >out 2>err || fail "the space keeps its payer: $(<err)"
 await drain_to 0.5 || fail "cannot drain the space: $(<err)"
 await save_failures 1 || fail "periodic saves may spend the reserve"
