@@ -23,7 +23,6 @@ static const char *const reasons[] = {
     [DSDN_DUTY_REASON_OBJECT_DELETED] = "drops it: its owner deleted the object",
     [DSDN_DUTY_REASON_CHUNK_DELETED] = "drops it: its owner deleted the chunk",
     [DSDN_DUTY_REASON_SURPLUS] = "drops it: enough other nodes store it",
-    [DSDN_DUTY_REASON_NODE_LEFT] = "drops it: the node left the network",
     [DSDN_DUTY_REASON_NODE_INACTIVE] = "keeps it, but does not count: the node is not active",
     [DSDN_DUTY_REASON_OBJECT_RENEWED] = "drops it: the object was declared again",
     [DSDN_DUTY_REASON_ASKED] = "stores it, and has been challenged to prove it",

@@ -10,8 +10,7 @@
 void absent_find(struct dsdn_authority *a, const struct dsdn_state *s)
 {
     const struct dsdn_liveness *l = a->options.liveness;
-    a->away_cnt = 0;
-    for (uint32_t i = 0; l && dsdn_state_v3(s) && i < l->cnt; i++) {
+    for (uint32_t i = 0; l && i < l->cnt; i++) {
         const struct dsdn_node_health *h = &l->nodes[i];
         bool fails = h->failing_ms >= l->grace_ms || h->isolation.confined;
         uint32_t node = h->watched && fails ? dsdn_node_find(s, h->id) : DSDN_NO_ROW;
@@ -64,28 +63,24 @@ bool absent_urgent(const struct dsdn_authority *a, const struct dsdn_state *s, u
 
 /* Only if that is quicker than leave_end, and once in an absence: a node that answers through the log has its
  * data. */
-static bool worth_challenging(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
-                              uint32_t chunk, uint32_t node)
+static bool worth_challenging(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
     if (!a->loads[node].away || n->absent_ms > n->status_ms) return false;
     if (DSDN_SETTING(s, leave_ms) <= DSDN_SETTING(s, answer_ms)) return false;
     const struct dsdn_row_replica *r = replica_at(s, chunk, node);
     if (r->state != DSDN_REPLICA_LIVE || r->deadline_ms || r->leaving == DSDN_LEAVING_LOST) return false;
-    if (r->since_ms >= n->status_ms) return false;
-    return dsdn_state_rule(s, absent_holder_has_no_rest) ||
-           dsdn_time_after(r->since_ms, DSDN_SETTING(s, proof_rest_ms)) <= time_ms;
+    return r->since_ms < n->status_ms;
 }
 
 /* Without a source nothing can be rebuilt, and a challenge would only put the holders' stake at risk. */
-bool absent_endangers(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
-                      uint32_t chunk)
+bool absent_endangers(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     if (!a->away_cnt || absent_reachable(a, s, chunk, NULL) == k->live_cnt) return false;
     if (!absent_urgent(a, s, chunk) || absent_margin(a, s, chunk) < 0) return false;
     for (uint32_t i = 0; i < k->holders_cnt; i++)
-        if (worth_challenging(a, s, time_ms, chunk, k->holders[i])) return true;
+        if (worth_challenging(a, s, chunk, k->holders[i])) return true;
     return false;
 }
 
@@ -107,10 +102,10 @@ void absent_challenge(struct dsdn_authority *a, const struct dsdn_state *s, uint
         uint32_t chunk = a->backlog.slice[i];
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
         struct dsdn_placement successor;
-        if (dsdn_chunk_to_go(s, chunk) || !absent_endangers(a, s, time_ms, chunk)) continue;
+        if (dsdn_chunk_to_go(s, chunk) || !absent_endangers(a, s, chunk)) continue;
         if (!dsdn_placement_plan(s, time_ms, chunk, 1, &successor)) continue;
         for (uint32_t j = 0; j < k->holders_cnt; j++)
-            if (worth_challenging(a, s, time_ms, chunk, k->holders[j]))
+            if (worth_challenging(a, s, chunk, k->holders[j]))
                 challenge(a, s, time_ms, chunk, k->holders[j]);
     }
 }

@@ -3,7 +3,6 @@
 
 #include "roles/authority/departed.h"
 #include "roles/authority/moves.h"
-#include "roles/duties/retire.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/spread.h"
@@ -19,7 +18,7 @@ enum {
 
 /* ---- the nodes of a plan ---- */
 
-/* From protocol 3.0.0 on: would the reducer refuse node i of a plan after the first `kept`, because one that
+/* Would the reducer refuse node i of a plan after the first `kept`, because one that
  * is avoided ranks better? */
 static bool outranked(const struct dsdn_state *s, uint32_t chunk, const struct dsdn_placement *plan,
                       uint32_t i, uint32_t kept, const uint32_t *avoided, uint32_t avoided_cnt)
@@ -42,16 +41,12 @@ static uint32_t remove_marked(const struct dsdn_state *s, uint32_t chunk, struct
                               const bool marked[DSDN_PLACEMENT_MAX], uint32_t avoided[DSDN_PLACEMENT_MAX])
 {
     uint32_t avoided_cnt = 0, kept = 0;
-    bool zone_open = false;
     for (uint32_t i = 0; i < plan->cnt; i++) {
-        bool again = plan->rule[i] == DSDN_PLACEMENT_AGAIN;
         if (marked[i]) {
             avoided[avoided_cnt++] = plan->node[i];
-            zone_open |= !again;
             continue;
         }
-        if (dsdn_state_v3(s) ? outranked(s, chunk, plan, i, kept, avoided, avoided_cnt) : again && zone_open)
-            continue;
+        if (outranked(s, chunk, plan, i, kept, avoided, avoided_cnt)) continue;
         plan->rule[kept] = plan->rule[i];
         plan->node[kept++] = plan->node[i];
     }
@@ -119,9 +114,6 @@ static bool is_busy(const struct dsdn_authority *a, const struct repair_load *lo
 /* The node that a chunk without a live replica can still be fetched from, or DSDN_NO_ROW. */
 static uint32_t last_source(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
 {
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    for (uint32_t i = 0; i < k->suspects_cnt; i++)
-        if (dsdn_retire_released(s, chunk, k->suspects[i])) return k->suspects[i];
     return a->options.liveness && !dsdn_chunk_at(s, chunk)->live_cnt
                ? dsdn_repair_source(a->options.liveness, s, chunk)
                : DSDN_NO_ROW;
@@ -379,7 +371,6 @@ void assign_chunks(struct dsdn_authority *a, const struct dsdn_state *s, uint64_
 
 void assign_withdraw(struct dsdn_authority *a, const struct dsdn_state *s)
 {
-    if (!dsdn_state_rule(s, assignments_can_be_withdrawn)) return;
     for (uint32_t chunk = 0;
          (chunk = dsdn_row_set_next(&a->backlog.lists[LIST_ASSIGNED], chunk)) != DSDN_NO_ROW; chunk++) {
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);

@@ -2,10 +2,10 @@
 
 #include "roles/attestation/queries.h"
 #include "roles/authority/moves.h"
-#include "roles/authority/rebalance.h"
 #include "roles/authority/receipts.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "roles/rent/queries.h"
@@ -92,6 +92,12 @@ static void emit(void *list, uint16_t event, const void *fields)
 
 /* ---- one look ---- */
 
+/* What this excludes needs rules that some outdated networks lack. */
+static bool plans_in_full(const struct dsdn_state *s)
+{
+    return !dsdn_protocol_is_outdated(dsdn_head(s)->version);
+}
+
 static void admit_nodes(struct dsdn_authority *a, const struct dsdn_state *s)
 {
     const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
@@ -153,7 +159,8 @@ static int begin_look(struct dsdn_authority *a, const struct dsdn_state *s, uint
     struct node_load *loads = dsdn_rows_grow(a->loads, &a->load_cap, nodes, sizeof *loads);
     if (!loads) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u nodes", nodes);
     a->loads = memset(loads, 0, nodes * sizeof *loads);
-    absent_find(a, s);
+    a->away_cnt = 0;
+    if (plans_in_full(s)) absent_find(a, s);
     if (!backlog_update(a, s, time_ms))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u chunks",
                          s->tables[dsdn_TABLE_chunk].live_cnt);
@@ -164,9 +171,10 @@ static void plan_decisions(struct dsdn_authority *a, const struct dsdn_state *s)
 {
     uint16_t event;
     const void *fields;
-    if (a->options.upgrade && dsdn_head(s)->version < DSDN_PROTOCOL(7, 0, 0) &&
+    if (a->options.upgrade && dsdn_head(s)->version < DSDN_PROTOCOL_NEWEST &&
         !s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
-        planner_add(&a->planned, dsdn_EVENT_upgrade_adopted, &(struct dsdn_ev_upgrade_adopted){.major = 7});
+        planner_add(&a->planned, dsdn_EVENT_upgrade_adopted,
+                    &(struct dsdn_ev_upgrade_adopted){.major = DSDN_PROTOCOL_NEWEST >> 32});
     if (a->options.also && a->options.also(a->options.self, s, &event, &fields))
         planner_add(&a->planned, event, fields);
     if (a->options.admit && !dsdn_head(s)->feature_level) admit_nodes(a, s);
@@ -182,7 +190,7 @@ static void plan_upkeep(struct dsdn_authority *a, const struct dsdn_state *s, ui
         assign_work(a, s, time_ms, room / 2 + 1);
         cleanup_gone(a, s, time_ms, room / 4 * 3 + 1);
     }
-    cleanup_suspects(a, s, room / 2);
+    if (plans_in_full(s)) cleanup_suspects(a, s, room / 2);
 }
 
 /* Status changes depend on the assignments that wait, so they are planned last, and replace the last events
@@ -192,7 +200,7 @@ static void plan_closing(struct dsdn_authority *a, const struct dsdn_state *s, u
     uint32_t most = a->options.events_max;
     if (a->options.liveness) dsdn_repair_plan(a->options.liveness, s, time_ms, emit, &a->closing);
     a->closing.limit = MIN(most, a->closing.cnt + most / 8 + 1);
-    assign_withdraw(a, s);
+    if (plans_in_full(s)) assign_withdraw(a, s);
     absent_challenge(a, s, time_ms);
     a->planned.cnt = MIN(a->planned.cnt, most - a->closing.cnt);
     memcpy(a->planned.items + a->planned.cnt, a->closing.items, a->closing.cnt * sizeof *a->closing.items);
@@ -216,7 +224,7 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     plan_decisions(a, s);
     plan_upkeep(a, s, time_ms);
     assign_chunks(a, s, time_ms);
-    if (dsdn_state_v3(s) && a->needy_cnt[MOVE] < MOVES_AHEAD)
+    if (plans_in_full(s) && a->needy_cnt[MOVE] < MOVES_AHEAD)
         dsdn_moves_spread(s, time_ms, &a->spread_cursor, emit, &a->planned);
     plan_closing(a, s, time_ms);
     memcpy(a->looked_at, dsdn_head(s)->batch_hash, 32);
@@ -262,14 +270,6 @@ int dsdn_authority_say(const struct dsdn_authority *a, struct dsdn_batch_builder
         rc = dsdn_batch_builder_event(builder, dsdn_event_table.events[e->event].type, version_of(e->event),
                                       e->payload, e->len, error);
     return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
-}
-
-int dsdn_authority_conclude(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
-                            struct dsdn_batch_builder *builder, struct dsdn_error *error)
-{
-    if (dsdn_state_v3(s)) return DSDN_OK; /* a node hands over by ReplicaReleased */
-    return a->options.liveness ? dsdn_rebalance_complete(a->options.liveness, s, time_ms, builder, error)
-                               : DSDN_OK;
 }
 
 uint32_t dsdn_authority_burden(const struct dsdn_state *s, uint16_t event)

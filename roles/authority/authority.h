@@ -9,6 +9,9 @@
  *   what is deleted or expired     replicas after an hour, and rows after a week
  *   the next committee             one event at a time (rotation.h)
  *
+ * On an outdated network (roles/protocol.h) it still repairs, but it neither challenges, moves nor withdraws replicas, and it
+ * leaves suspect ones alone.
+ *
  * It uses no clock, thread or socket, and can be given any state at any time.  A look reads the nodes, the assignments in
  * flight, the chunks that have changed and a bounded number of others.  Only the first look at a state reads all chunks. */
 #ifndef DSDN_ROLES_AUTHORITY_AUTHORITY_H
@@ -36,7 +39,7 @@ struct dsdn_authority_options {
     void *signer;
     /* The results of probing the nodes (liveness.h); it outlives the authority.  NULL: every node is taken to be healthy. */
     struct dsdn_liveness *liveness;
-    bool upgrade;        /* on a network without founders: adopt protocol 7.0.0 */
+    bool upgrade;        /* on a network without founders: adopt the newest protocol */
     uint32_t heal_bytes; /* a copy counts against heals_node once for each heal_bytes of its size; 0: once */
 };
 
@@ -63,11 +66,6 @@ bool dsdn_authority_awaits_probes(struct dsdn_authority *a, uint64_t sequence, u
 int dsdn_authority_say(const struct dsdn_authority *a, struct dsdn_batch_builder *builder,
                        struct dsdn_error *error);
 size_t dsdn_authority_bytes(const struct dsdn_authority *a);
-
-/* dsdn_authority_conclude is called when the batch has all its other bundles.  It completes the handovers among them
- * (rebalance.h). */
-int dsdn_authority_conclude(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
-                            struct dsdn_batch_builder *builder, struct dsdn_error *error);
 
 /* dsdn_authority_burden is how many bytes of others an event that counted brings into the log, at the
  * authority's cost: where rows have no price whoever asks for a replica pays nothing for the answer, which is

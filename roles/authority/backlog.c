@@ -57,7 +57,6 @@ bool backlog_offer(struct backlog *backlog, const struct dsdn_state *s, uint64_t
 {
     struct backoff *b = &backlog->backoffs[chunk];
     uint32_t now_s = (uint32_t)(time_ms / 1000);
-    if (!dsdn_state_rule(s, assignments_can_be_withdrawn)) return true;
     if (!b->offered && b->declines > FREE_DECLINES) {
         uint32_t wait_s = (uint32_t)BACKOFF_FIRST_S << (b->declines - FREE_DECLINES - 1);
         uint32_t most_s = dsdn_chunk_at(s, chunk)->open_ms ? BACKOFF_UPLOAD_S : BACKOFF_REPAIR_S;
@@ -91,7 +90,7 @@ static uint32_t lists_of(const struct dsdn_authority *a, const struct dsdn_state
         return cleanup_chunk_due(s, time_ms, chunk) ? lists | 1u << LIST_GONE : lists;
     if (k->suspects_cnt && k->live_cnt) lists |= 1u << LIST_SUSPECTS;
     if (dsdn_placement_want(s, chunk)) lists |= 1u << list_for_holders(a, s, chunk);
-    if (absent_endangers(a, s, time_ms, chunk)) lists |= 1u << LIST_ENDANGERED;
+    if (absent_endangers(a, s, chunk)) lists |= 1u << LIST_ENDANGERED;
     return lists;
 }
 

@@ -89,21 +89,6 @@ void cleanup_gone(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t
 
 /* ---- suspect replicas ---- */
 
-/* A dead node never removes its suspect replicas, and in a chunk with DSDN_SUSPECT_MAX of them the next
- * replica that is lost is removed outright, even the last one.  So the oldest goes early, as surplus, which
- * the reducer accepts only while the chunk has all its live replicas. */
-static void trim_suspects(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
-{
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    const struct dsdn_row_replica *oldest = NULL;
-    if (k->live_cnt < dsdn_object_at(s, k->object)->rf) return;
-    for (uint32_t i = 0; i < k->suspects_cnt; i++) {
-        const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, chunk, k->suspects[i]));
-        if (!oldest || r->state_ordinal < oldest->state_ordinal) oldest = r;
-    }
-    if (oldest) remove_replica(a, k->chunk, oldest->node, DSDN_REMOVED_SURPLUS);
-}
-
 /* The suspect replicas of a node that is retired, deregistered or without its reserve are not protected, and
  * it may never remove them. */
 static void remove_spare(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
@@ -122,9 +107,6 @@ void cleanup_suspects(struct dsdn_authority *a, const struct dsdn_state *s, uint
     uint32_t cnt = backlog_slice(&a->backlog, s, LIST_SUSPECTS);
     for (uint32_t i = 0; i < cnt && a->planned.cnt < most; i++) {
         uint32_t chunk = a->backlog.slice[i];
-        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-        if (dsdn_chunk_to_go(s, chunk)) continue;
-        if (k->suspects_cnt > DSDN_SUSPECT_MAX / 2 && !dsdn_state_v3(s)) trim_suspects(a, s, chunk);
-        if (k->suspects_cnt && dsdn_state_v3(s)) remove_spare(a, s, chunk);
+        if (!dsdn_chunk_to_go(s, chunk)) remove_spare(a, s, chunk);
     }
 }

@@ -37,12 +37,11 @@ uint32_t dsdn_departed_plan(const struct dsdn_state *s, uint64_t time_ms, const 
                             uint32_t chunks[DSDN_DEPARTED_CHUNKS])
 {
     bool departed = any_departed(s);
-    uint32_t end = departed || dsdn_state_v3(s) ? candidate_cnt : 0;
     uint64_t start = dsdn_load32(dsdn_head(s)->batch_hash);
     uint32_t assigned = 0;
     uint32_t cnt = 0;
-    for (uint32_t i = 0; i < end && assigned < DSDN_DEPARTED_CHUNKS; i++) {
-        uint32_t row = candidates[(start + i) % end];
+    for (uint32_t i = 0; i < candidate_cnt && assigned < DSDN_DEPARTED_CHUNKS; i++) {
+        uint32_t row = candidates[(start + i) % candidate_cnt];
         if (!stranded(s, row) || !(departed || has_turn(s, time_ms, row))) continue;
         if (dsdn_chunk_at(s, row)->holders_cnt)
             assigned++;

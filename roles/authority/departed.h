@@ -1,12 +1,12 @@
-/* departed.h: chunks whose last replica may be on a node that was deregistered without retiring.
+/* departed.h: chunks whose last replica may be on a node that was deregistered before protocol 3.0.0, or on a former holder.
  *
- * Such a node has no replica rows any more, but it keeps the files while it runs (roles/duties/retire.h).  The chunk is placed
+ * Such a deregistered node has no replica rows any more, but it keeps the files while it runs (roles/duties/retire.h).  The chunk is placed
  * again with ReplicaAssigned, and its new holders ask the deregistered nodes for it.
  *
  * The node may be switched off, and each attempt adds events to the log.  So attempts end after DSDN_DEPARTED_MS, only a few
  * chunks are tried at a time, and each search starts at another row, so that lost chunks do not keep the others waiting.
  *
- * From protocol 3.0.0 on, any former holder may have a lost chunk (roles/duties/former.h), so each is tried once a day. */
+ * Besides, any former holder may have a lost chunk (roles/duties/former.h), so each is tried once a day. */
 #ifndef DSDN_ROLES_AUTHORITY_DEPARTED_H
 #define DSDN_ROLES_AUTHORITY_DEPARTED_H
 

@@ -169,7 +169,7 @@ static bool is_orphan(const struct dsdn_state *s, const struct dsdn_row_workload
     if (w->state != DSDN_WORK_ASSIGNED) return w->state == DSDN_WORK_QUEUED && (w->deadline <= time_ms || dsdn_contract_lapsed(s, w));
     uint32_t node = dsdn_node_find(s, w->node);
     if (node != DSDN_NO_ROW && winner_may_return(w, dsdn_node_at(s, node), time_ms)) return false;
-    return (dsdn_state_v3(s) || w->due_ms > time_ms) && (node == DSDN_NO_ROW || dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE);
+    return node == DSDN_NO_ROW || dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE;
 }
 
 bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint64_t time_ms, uint32_t *row,

@@ -172,7 +172,7 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     memcpy(h->address, address, sizeof address);
     h->watched = true;
     h->active = n->status == DSDN_NODE_ACTIVE;
-    h->found = (struct dsdn_node_survey){.holds = n->replica_cnt && (h->active || !dsdn_state_v3(s))}; /* survey_chunk adds the others */
+    h->found = (struct dsdn_node_survey){.holds = n->replica_cnt && h->active}; /* survey_chunk adds the others */
     if (h->active) h->holds = h->found.holds;
     dsdn_isolation_survey(&h->isolation, n);
     count_downtime(l, s, n, h);

@@ -1,4 +1,4 @@
-/* moves.h: the authority's part in moving replicas of chunks that are not short of any, from protocol 3.0.0 on
+/* moves.h: the authority's part in moving replicas of chunks that are not short of any
  * (roles/storage/copies.h).  A replica that moves forfeits its rent since its node's last receipt, so moves are timed. */
 #ifndef DSDN_ROLES_AUTHORITY_MOVES_H
 #define DSDN_ROLES_AUTHORITY_MOVES_H

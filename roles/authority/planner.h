@@ -134,8 +134,7 @@ uint32_t absent_reachable(const struct dsdn_authority *a, const struct dsdn_stat
 int absent_margin(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk);
 /* At most one copy, or k + 1 pieces, are reachable. */
 bool absent_urgent(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk);
-bool absent_endangers(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
-                      uint32_t chunk);
+bool absent_endangers(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk);
 void absent_challenge(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms);
 
 /* ---- cleanup.c ---- */

@@ -1,6 +1,7 @@
 #include "roles/authority/repair.h"
 
 #include "roles/events.h"
+#include "roles/protocol.h"
 #include "roles/registry/absence.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/copies.h"
@@ -60,7 +61,7 @@ uint64_t dsdn_repair_return_ms(const struct dsdn_state *s, const struct dsdn_row
 bool dsdn_repair_overdrawn(const struct dsdn_state *s, const struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
     uint64_t time_ms = dsdn_head(s)->time_ms;
-    if (!dsdn_state_v3(s) || !dsdn_repair_quarantined(n) || !n->liable_cnt || n->absent_ms > n->status_ms) return false;
+    if (!dsdn_repair_quarantined(n) || !n->liable_cnt || n->absent_ms > n->status_ms) return false;
     return time_ms > n->status_ms + SHORT_LEAVE_MS && dsdn_downtime_total(&h->downtime, n->status_ms) >= DSDN_DOWNTIME_ALLOWED_MS;
 }
 
@@ -160,15 +161,11 @@ static const struct dsdn_row_replica *replica_of(const struct dsdn_state *s, con
     return dsdn_replica_at(s, row);
 }
 
-static bool version_2(const struct dsdn_state *s)
-{
-    return dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0);
-}
-
-/* Requests a proof, if the rules allow it now. */
+/* Requests a proof, if the rules allow it now.  Not on an outdated network, whose log may take the question for a loss. */
 static void question(struct planning *p, const struct dsdn_row_replica *r)
 {
-    uint64_t rest_ms = version_2(p->state) ? (uint64_t)DSDN_SETTING(p->state, proof_rest_ms) : 0;
+    if (dsdn_protocol_is_outdated(dsdn_head(p->state)->version)) return;
+    uint64_t rest_ms = (uint64_t)DSDN_SETTING(p->state, proof_rest_ms);
     if (r->state != DSDN_REPLICA_LIVE || r->deadline_ms || r->since_ms + rest_ms > p->time_ms) return;
     const struct dsdn_row_node *n = dsdn_node_at(p->state, dsdn_node_find(p->state, r->node));
     if (!dsdn_challenge_slot(p->state, n, dsdn_clock_at(p->state, p->time_ms)) || p->questions++ >= QUESTIONS_MAX) return;
@@ -187,10 +184,9 @@ static void question_doubts(struct planning *p, const struct dsdn_node_health *h
     }
 }
 
-/* In protocol version 1 a report is believed without a question. */
 static void question_idle(struct planning *p, const struct dsdn_node_health *h)
 {
-    if (!version_2(p->state) || !dsdn_liveness_wants_proof(p->liveness, h)) return;
+    if (!dsdn_liveness_wants_proof(p->liveness, h)) return;
     const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
     if (r && !h->doubt_cnt) question(p, r);
 }
@@ -206,7 +202,7 @@ static bool unswept(const struct planning *p, const struct dsdn_row_node *n)
 /* If such a node is switched off, its replicas should not pass for sources, so they are challenged one after another. */
 static void question_departed(struct planning *p, struct dsdn_node_health *h)
 {
-    if (!dsdn_state_v3(p->state) || !h->misses || h->failing_ms < p->liveness->grace_ms) return;
+    if (!h->misses || h->failing_ms < p->liveness->grace_ms) return;
     const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
     uint32_t asked = p->questions;
     if (r) question(p, r);
@@ -218,8 +214,6 @@ static void question_departed(struct planning *p, struct dsdn_node_health *h)
 static bool silent_in_log(struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
     const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
-    if (!version_2(p->state)) /* there a report is believed without a question */
-        return n->last_seen_ms + (uint64_t)DSDN_SETTING(p->state, liveness_timeout_ms) <= p->time_ms;
     if (r && r->state == DSDN_REPLICA_LIVE) {
         if (r->since_ms + p->liveness->grace_ms <= p->time_ms) question(p, r);
         return false;
@@ -329,7 +323,7 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
             set_status(&p, n, DSDN_NODE_QUARANTINED, DSDN_REASON_UNREACHABLE);
         else if (dsdn_repair_quarantined(n) && release_due(&p, h, n))
             set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_UNREACHABLE);
-        if (!h->misses) question_doubts(&p, h, dsdn_state_v3(s) && unswept(&p, n));
+        if (!h->misses) question_doubts(&p, h, unswept(&p, n));
         if (!h->strikes && n->status == DSDN_NODE_ACTIVE) question_idle(&p, h);
         if (unswept(&p, n)) question_departed(&p, h);
         h->receiving = false;

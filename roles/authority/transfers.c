@@ -17,8 +17,7 @@ bool dsdn_transfer_is_long(const struct dsdn_state *s, uint32_t chunk)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     bool decoded = !k->live_cnt && !k->open_ms && dsdn_chunk_is_piece(s, chunk);
-    return (uint64_t)k->size * (decoded ? k->ec_k : 1) > DSDN_CHUNK_MAX &&
-           dsdn_state_rule(s, assignments_can_be_withdrawn);
+    return (uint64_t)k->size * (decoded ? k->ec_k : 1) > DSDN_CHUNK_MAX;
 }
 
 /* Where the key is, or belongs. */

@@ -7,27 +7,16 @@
  *   replica, and                                             duty          reason
  *   any, and the chunk or its object is to go                drop          chunk_deleted, object_deleted,
  *                                                                          object_renewed, rent_ended
- *   any, and the node is Closed                              drop          node_left
  *   assigned, and the node is Active                         fetch, prove  assigned, healing
- *   assigned, and it is not (protocol version 1)             drop          node_inactive
- *   live, and the node is Active                             hold          live
- *   live, and somebody asked for a proof                     hold, prove   live, asked
- *   live or suspect, and more than rf replicas are live      drop          surplus
- *   suspect, and it is moving off a retiring node            hold          moving
- *   suspect, and the node is Active                          hold, prove   suspect
- *   any other, and the node is not Active                    hold          node_inactive
+ *   live                                                     hold          live, node_inactive, or moving if it is leaving
+ *   live, and somebody asked for a proof                     hold, prove   asked
+ *   suspect, and spare (roles/storage/copies.h)              drop          surplus
+ *   suspect, and the node is Active or no replica is live    hold, prove   suspect
+ *   any other                                                hold          node_inactive
  *
- * The last row holds back on purpose: the copy may be the last one.  Which of the live replicas are beyond
- * rf is the same for everybody: of the chunk's live replicas on Active nodes, in the order in which the
- * chunk's walk would meet their nodes if all stood on the ring, the first of each zone and then the others
- * are kept until there are rf; the rest is surplus.  From version 2 on, if rf is above one, the replica that
- * has been live longest comes before all others in this order.  A suspect replica is surplus when rf are kept without
- * it.  A node lets ReplicaRemoved go first and drops the bytes when the row is gone; what no duty names is
- * not the node's to keep.  Replicas on retiring nodes (retire.h) are never among those kept.
- *
- * From protocol 3.0.0 on the log removes surplus replicas itself (roles/storage/copies.h), and a Closed node drops nothing.
- * A live replica that is leaving is held, with the reason moving.  A suspect one of a chunk without a live replica is proved
- * in any status.  A protected one (roles/storage/seniority.h) is never surplus.
+ * The last row holds back on purpose: the copy may be the last one.  The log itself removes live replicas that are surplus,
+ * and a protected one (roles/storage/seniority.h) is never surplus.  A node lets ReplicaRemoved go first and drops the bytes
+ * when the row is gone; what no duty names is not the node's to keep.
  *
  * A node has one file for each content: the file stays as long as another of its chunks has it. */
 #ifndef DSDN_ROLES_NODE_FOLLOWER_H
@@ -38,8 +27,7 @@
 #define DSDN_DUTY_LIST(X)                                                                                    \
     X(1, HOLD, "hold", "keep the data")                                                                      \
     X(2, FETCH, "fetch", "fetch the data by deadline_ms, from source or else from the owner")                \
-    X(3, PROVE, "prove",                                                                                     \
-      "submit ReplicaAdded with the path of `leaf`; for a suspect replica under protocol version 1, check it and submit ReplicaHealed") \
+    X(3, PROVE, "prove", "submit ReplicaAdded with the path of `leaf`")                                      \
     X(4, DROP, "drop", "delete the replica")
 enum dsdn_duty_number {
 #define X(number, name, text, doc) DSDN_DUTY_##name = (number),
@@ -54,8 +42,7 @@ enum dsdn_duty_number {
     X(4, HEALING, "healing", "assigned by event assigned_ordinal to replace a missing replica")               \
     X(5, OBJECT_DELETED, "object_deleted", "the owner requested deletion of the object in event cause_ordinal") \
     X(6, CHUNK_DELETED, "chunk_deleted", "the owner requested deletion of the chunk in event cause_ordinal") \
-    X(7, SURPLUS, "surplus", "rf other replicas are live; the last of them since event cause_ordinal")       \
-    X(8, NODE_LEFT, "node_left", "the node is Closed")                                                       \
+    X(7, SURPLUS, "surplus", "rf other replicas are live")                                                   \
     X(9, NODE_INACTIVE, "node_inactive", "the node is not Active; see the status and cause in its row")      \
     X(10, OBJECT_RENEWED, "object_renewed", "the object was deleted and declared again; this replica belongs to the deleted version") \
     X(11, ASKED, "asked", "challenged: without a proof by deadline_ms it becomes suspect")                  \
@@ -94,18 +81,9 @@ void dsdn_follow(struct dsdn_follower *f, const struct dsdn_state *s, uint32_t n
 /* dsdn_follow_next tells the next duty; false at the end. */
 bool dsdn_follow_next(struct dsdn_follower *f, struct dsdn_duty *out);
 
-/* dsdn_follow_surplus writes the nodes whose live replicas of a chunk are beyond rf, in no order, and
- * returns how many; *kept is how many live replicas on Active nodes are not (at most rf). */
-uint32_t dsdn_follow_surplus(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_HOLDER_MAX],
-                             uint32_t *kept);
-
 /* dsdn_follow_departed writes up to cap nodes that may still have a short chunk without a live replica: the recently
  * deregistered ones, those first that placement would have met first.  Returns how many. */
 uint32_t dsdn_follow_departed(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap);
-
-/* dsdn_follow_displaced is the node whose replica would be surplus if a chunk with exactly rf live replicas got one more,
- * on `newcomer`; DSDN_NO_ROW when the chunk has another number. */
-uint32_t dsdn_follow_displaced(const struct dsdn_state *s, uint32_t chunk, uint32_t newcomer);
 
 /* Names of duties and reasons, "?" of a number that is none. */
 const char *dsdn_follow_duty_name(uint8_t duty);

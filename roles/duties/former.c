@@ -10,8 +10,7 @@
 
 bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk)
 {
-    return !dsdn_chunk_at(s, chunk)->live_cnt && dsdn_state_v3(s) && dsdn_chunk_short(s, chunk) &&
-           !dsdn_piece_rebuildable(s, chunk);
+    return !dsdn_chunk_at(s, chunk)->live_cnt && dsdn_chunk_short(s, chunk) && !dsdn_piece_rebuildable(s, chunk);
 }
 
 const uint8_t *dsdn_former_content(const struct dsdn_state *s, uint32_t row)
@@ -52,7 +51,7 @@ uint32_t dsdn_former_holders(const struct dsdn_state *s, uint32_t chunk, uint32_
     const struct dsdn_table *t = dsdn_table_whole(s, dsdn_TABLE_node);
     uint64_t place = dsdn_placement_place(dsdn_chunk_at(s, chunk)->chunk), distances[DSDN_FORMER_MAX];
     uint32_t cnt = 0;
-    if (!cap || !dsdn_state_v3(s)) return 0;
+    if (!cap) return 0;
     for (uint32_t row = 0; row < t->row_end; row++) {
         if (!dsdn_table_live(t, row) || !may_have(s, chunk, row)) continue;
         uint64_t distance = dsdn_ring_distance(place, dsdn_node_at(s, row));

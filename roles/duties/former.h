@@ -10,8 +10,7 @@
 #define DSDN_FORMER_MAX  128u
 #define DSDN_NODE_PLACES 32u /* the RING line of table node */
 
-/* dsdn_chunk_lost: the chunk was stored and is still wanted, but has no live replica and cannot be decoded from its stripe.
- * Always false before protocol 3.0.0. */
+/* dsdn_chunk_lost: the chunk was stored and is still wanted, but has no live replica and cannot be decoded from its stripe. */
 bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk);
 
 /* dsdn_former_content returns the content hash that former holders keep for a row of table chunk, or NULL if the row is free,
@@ -20,7 +19,7 @@ const uint8_t *dsdn_former_content(const struct dsdn_state *s, uint32_t row);
 
 /* dsdn_former_holders writes up to cap (at most DSDN_FORMER_MAX) nodes without a replica of the chunk, in the order of its
  * first walk, and returns their number.  Nodes that are off the ring count too; deregistered ones only for a locked chunk.
- * It costs eight hashes for each node of the network.  There are none before protocol 3.0.0. */
+ * It costs eight hashes for each node of the network. */
 uint32_t dsdn_former_holders(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap);
 
 /* dsdn_ring_distance is how far a walk from `place` goes until it meets the node, if the node were on the ring. */

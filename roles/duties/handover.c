@@ -1,13 +1,11 @@
 #include "roles/duties/handover.h"
 
-#include "roles/duties/duties.h"
 #include "roles/economy/queries.h"
 #include "roles/receipts/pot.h"
 #include "roles/reducers.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/spread.h"
-#include "statemachine/clock.h"
 
 enum { PERIOD_MAX_MS = 30000, PERIODS_PER_TIMEOUT = 20, EXAMINED = 8, INDEX_BY_NODE = 0 };
 enum { TIMELY_SHARE = 8, TIMELY_LEAST_MS = 60000 };
@@ -40,16 +38,6 @@ bool dsdn_handover_at_rest(const struct dsdn_state *s, uint32_t chunk, uint32_t 
            k->suspects_cnt < DSDN_SUSPECT_MAX && !dsdn_chunk_to_go(s, chunk);
 }
 
-/* Places on the ring follow from keys that operators choose.  A move must not collect replicas with one of them. */
-static bool concentrates(const struct dsdn_state *s, const struct dsdn_row_chunk *k,
-                         const struct dsdn_row_node *from, const struct dsdn_row_node *to)
-{
-    if (dsdn_equal32(from->operator, to->operator)) return false;
-    for (uint32_t i = 0; i < k->holders_cnt; i++)
-        if (dsdn_equal32(dsdn_node_at(s, k->holders[i])->operator, to->operator)) return true;
-    return false;
-}
-
 /* A holder that is off the ring leaves a gap in the plan.  A replica that moved to fill it would move back on
  * its return. */
 static bool holders_active(const struct dsdn_state *s, const struct dsdn_row_chunk *k)
@@ -75,17 +63,13 @@ bool dsdn_handover_emptier(const struct dsdn_row_node *a, const struct dsdn_row_
 
 uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
 {
-    if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || !dsdn_handover_at_rest(s, chunk, holder)) return DSDN_NO_ROW;
-    bool v3 = dsdn_state_v3(s);
-    if (v3 && !movable(s, chunk, holder)) return DSDN_NO_ROW;
-    uint32_t target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
+    if (!dsdn_handover_at_rest(s, chunk, holder) || !movable(s, chunk, holder)) return DSDN_NO_ROW;
+    uint32_t target = dsdn_spread_successor(s, time_ms, chunk, holder);
     if (target == DSDN_NO_ROW) return DSDN_NO_ROW;
     const struct dsdn_row_node *from = dsdn_node_at(s, holder);
     const struct dsdn_row_node *to = dsdn_node_at(s, target);
     if (to->status_ms + dsdn_handover_period(s) > time_ms || !dsdn_handover_emptier(to, from)) return DSDN_NO_ROW;
-    if (v3) return target;
-    if (concentrates(s, dsdn_chunk_at(s, chunk), from, to)) return DSDN_NO_ROW;
-    return dsdn_follow_displaced(s, chunk, target) == holder ? target : DSDN_NO_ROW;
+    return target;
 }
 
 uint32_t dsdn_handover_next(const struct dsdn_state *s, uint64_t time_ms, uint32_t holder, uint8_t cursor[32])

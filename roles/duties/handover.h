@@ -1,27 +1,16 @@
 /* handover.h: moving replicas to nodes that joined after a chunk was placed (docs/explanation/placement.md, "Rebalancing").
  *
- * From protocol 3.0.0 on the holder submits ReplicaReleased, and the chunk is repaired like any other.
- *
- * The rules of 2.0.0 never assign a chunk that has all its holders, and only a node can give up its own replica at once.
- * So a move takes two parties and one batch:
- *
- *     the holder      ReplicaMissingReported, marked with DSDN_HANDOVER_MARK
- *     the authority   ReplicaAssigned to the new node, then ReplicaHealed for the holder (authority/rebalance.h)
- *
- * After that batch the chunk has all its live replicas and one more on its way.  When that one is live, the
- * holder's is surplus. */
+ * The holder submits ReplicaReleased, and the chunk is repaired like any other. */
 #ifndef DSDN_ROLES_DUTIES_HANDOVER_H
 #define DSDN_ROLES_DUTIES_HANDOVER_H
 
 #include "roles/tables.h"
 
-#define DSDN_HANDOVER_MARK 1u /* in the field `observed`, which no reducer reads: the bytes are not lost */
-
 /* dsdn_handover_period is the time between two moves from one node: 30 seconds, or a twentieth of
  * liveness_timeout_ms if that is less. */
 uint64_t dsdn_handover_period(const struct dsdn_state *s);
 
-/* dsdn_handover_timely: under 3.0.0 a replica that left this node now would forfeit little rent, because the node has just had
+/* dsdn_handover_timely: a replica that left this node now would forfeit little rent, because the node has just had
  * its receipt, or does not collect any. */
 bool dsdn_handover_timely(const struct dsdn_state *s, uint32_t node);
 

@@ -89,7 +89,7 @@ bool dsdn_host_has_duty(const struct dsdn_state *s, const uint8_t key[32], enum 
 /* Old misses leave the record while new ones enter it, so the windows are played through. */
 uint64_t dsdn_time_to_jail_ms(const struct dsdn_state *s, const uint8_t key[32])
 {
-    uint64_t window_ms = dsdn_state_v4(s) ? dsdn_whole(DSDN_SETTING(s, duty_ms)) : 0;
+    uint64_t window_ms = dsdn_whole(DSDN_SETTING(s, duty_ms));
     if (!window_ms || !dsdn_head(s)->has_primary || !dsdn_validator_active(s, key)) return DSDN_NEVER_JAILED;
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, key);
     uint64_t misses = standing ? standing->misses : 0;

@@ -18,7 +18,7 @@ enum dsdn_presence dsdn_validator_presence(const struct dsdn_state *s, const str
                                            const uint8_t key[32], enum dsdn_ability ability)
 {
     enum dsdn_presence seen = o->can(o->self, key, ability);
-    uint64_t window_ms = dsdn_state_v4(s) ? dsdn_whole(DSDN_SETTING(s, duty_ms)) : 0;
+    uint64_t window_ms = dsdn_whole(DSDN_SETTING(s, duty_ms));
     if (seen != DSDN_UNCHECKED || !window_ms) return seen;
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, key);
     if (standing && dsdn_capped_add(standing->window_end, window_ms) > dsdn_clock_latest(s))

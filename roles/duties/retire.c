@@ -11,17 +11,8 @@
 
 bool dsdn_retiring(const struct dsdn_state *s, uint32_t node)
 {
-    static const uint8_t zone[32] = DSDN_ZONE_RETIRING;
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    if (n->status == DSDN_NODE_CLOSED) return false;
-    return dsdn_state_v3(s) ? n->retiring : dsdn_equal32(dsdn_zone_at(s, n->zone)->name, zone);
-}
-
-bool dsdn_retire_released(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
-{
-    uint32_t row = !dsdn_state_v3(s) && dsdn_retiring(s, node) ? dsdn_query_replica(s, chunk, node) : DSDN_NO_ROW;
-    return row != DSDN_NO_ROW && dsdn_replica_at(s, row)->state == DSDN_REPLICA_SUSPECT &&
-           dsdn_head(s)->time_ms - dsdn_replica_at(s, row)->since_ms < DSDN_RETIRE_MOVE_MS;
+    return n->retiring && n->status != DSDN_NODE_CLOSED;
 }
 
 bool dsdn_departed(const struct dsdn_state *s, uint32_t node)
@@ -39,22 +30,8 @@ static uint32_t wanted(const struct dsdn_state *s, uint32_t chunk)
 
 bool dsdn_chunk_short(const struct dsdn_state *s, uint32_t chunk)
 {
-    /* Under protocol 1.0.0 a row does not tell whether the chunk was ever stored. */
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    return dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && !k->open_ms && k->live_cnt < wanted(s, chunk) &&
-           !dsdn_chunk_to_go(s, chunk);
-}
-
-uint32_t dsdn_retire_live(const struct dsdn_state *s, uint32_t chunk, bool with_retiring)
-{
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    uint32_t cnt = 0;
-    for (uint32_t i = 0; i < k->holders_cnt; i++) {
-        uint32_t node = k->holders[i], replica = dsdn_query_replica(s, chunk, node);
-        cnt += replica != DSDN_NO_ROW && dsdn_replica_at(s, replica)->state == DSDN_REPLICA_LIVE &&
-               dsdn_node_at(s, node)->status == DSDN_NODE_ACTIVE && (with_retiring || !dsdn_retiring(s, node));
-    }
-    return cnt;
+    return !k->open_ms && k->live_cnt < wanted(s, chunk) && !dsdn_chunk_to_go(s, chunk);
 }
 
 bool dsdn_retire_has_target(const struct dsdn_state *s, uint32_t chunk)
@@ -84,7 +61,7 @@ static void count_chunks(const struct dsdn_state *s, const uint8_t id[32], struc
         uint32_t chunk = dsdn_chunk_find(s, dsdn_replica_at(s, row)->chunk);
         if (chunk == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk)) continue;
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-        uint32_t staying = dsdn_state_v3(s) ? dsdn_copies_staying(s, chunk) : dsdn_retire_live(s, chunk, false);
+        uint32_t staying = dsdn_copies_staying(s, chunk);
         if (staying >= wanted(s, chunk)) continue;
         p->chunks++;
         p->bytes += k->size;
@@ -107,7 +84,7 @@ static uint32_t count_workloads(const struct dsdn_state *s, const uint8_t id[32]
 static uint32_t count_rewards(const struct dsdn_state *s, uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    uint64_t time_ms = dsdn_head(s)->time_ms, reward;
+    uint64_t time_ms = dsdn_head(s)->time_ms;
     struct dsdn_walk w;
     uint32_t cnt = 0;
     dsdn_receipts_by_node(&w, s, n->id);
@@ -115,14 +92,7 @@ static uint32_t count_rewards(const struct dsdn_state *s, uint32_t node)
         const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
         cnt += r->state < DSDN_RECEIPT_CLAIMED && !dsdn_payee_refusal(s, node, r->payer, time_ms);
     }
-    if (dsdn_state_v3(s)) return cnt + dsdn_retire_collecting(s, node);
-    dsdn_rent_holdings(&w, s, n->id);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
-        const struct dsdn_row_holding *h = dsdn_holding_at(s, row);
-        cnt += h->paid_ms < n->tls_not_after && !dsdn_rent_due(s, h->owner, n->id, time_ms, &reward) &&
-               !dsdn_payee_refusal(s, node, h->owner, time_ms);
-    }
-    return cnt;
+    return cnt + dsdn_retire_collecting(s, node);
 }
 
 struct dsdn_retire_progress dsdn_retire_progress(const struct dsdn_state *s, uint32_t node)

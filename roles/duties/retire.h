@@ -1,20 +1,10 @@
 /* retire.h: how replicas move off a node that leaves the network.  Pure functions of the state.
  *
- * From protocol 3.0.0 on the operator submits NodeRetiring, which makes all the node's replicas leaving (roles/storage/copies.h).
+ * The operator submits NodeRetiring, which makes all the node's replicas leaving (roles/storage/copies.h).
  * The sequencer repairs their chunks, and each replica goes when its successor is proved.  NodeDeregistered follows.
  *
- * Protocol 2.0.0 has no state for a node that is leaving, and assigns no replica while a chunk has rf holders.  Retirement
- * is therefore a convention among the programs, made of ordinary events:
- *
- *     operator     NodeUpdated              moves the node to the zone "retiring"
- *     node         NodeTlsRotated           lets its certificate expire, so that placement skips it
- *     node         ReplicaMissingReported   releases a replica: it is suspect now, and the file is still served
- *     sequencer    HealAssigned             or ReplicaAssigned if no live replica is left
- *     node         ReplicaRemoved           once rf replicas are live
- *     operator     NodeDeregistered         once no chunk depends on the node
- *
- * A node that is deregistered without this loses its replica rows at once.  It keeps the files of chunks that are short of
- * replicas, and other nodes fetch them from it (dsdn_follow_departed).
+ * A node that was deregistered before protocol 3.0.0 lost its replica rows at once.  It keeps the files of chunks that are short
+ * of replicas, and other nodes fetch them from it (dsdn_follow_departed).
  *
  * Nodes and chunks are row numbers. */
 #ifndef DSDN_ROLES_DUTIES_RETIRE_H
@@ -23,14 +13,10 @@
 #include "roles/tables.h"
 
 #define DSDN_ZONE_RETIRING  "retiring"
-#define DSDN_RETIRE_MOVE_MS ((uint64_t)3600 * 1000)          /* a released replica that has not moved by then is proven again */
 #define DSDN_DEPARTED_MS    ((uint64_t)7 * 24 * 3600 * 1000) /* how long a deregistered node is tried as a source */
 
 /* The node is retiring and has not been deregistered. */
 bool dsdn_retiring(const struct dsdn_state *s, uint32_t node);
-
-/* Before 3.0.0: the node is retiring, and its replica of the chunk became suspect within DSDN_RETIRE_MOVE_MS. */
-bool dsdn_retire_released(const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
 /* The node was deregistered within DSDN_DEPARTED_MS, and before 3.0.0. */
 bool dsdn_departed(const struct dsdn_state *s, uint32_t node);
@@ -38,13 +24,10 @@ bool dsdn_departed(const struct dsdn_state *s, uint32_t node);
 /* The chunk was stored once, is not deleted, and has fewer than rf live replicas.  No node discards its content. */
 bool dsdn_chunk_short(const struct dsdn_state *s, uint32_t chunk);
 
-/* Counts a chunk's live replicas on Active nodes, with or without those that are retiring. */
-uint32_t dsdn_retire_live(const struct dsdn_state *s, uint32_t chunk, bool with_retiring);
-
 /* Placement has a node for one more replica of the chunk. */
 bool dsdn_retire_has_target(const struct dsdn_state *s, uint32_t chunk);
 
-/* From 3.0.0 on: the node's replicas should not move yet, because it is getting a receipt that would lose their rent. */
+/* The node's replicas should not move yet, because it is getting a receipt that would lose their rent. */
 bool dsdn_retire_collecting(const struct dsdn_state *s, uint32_t node);
 
 /* What still keeps a node from leaving. */

@@ -1,4 +1,4 @@
-/* shed.h: which replicas a node may give up to make room, and what has become of one.  Needs protocol 3.0.0.
+/* shed.h: which replicas a node may give up to make room, and what has become of one.
  * Chunks and nodes are rows, unless they are keys. */
 #ifndef DSDN_ROLES_DUTIES_SHED_H
 #define DSDN_ROLES_DUTIES_SHED_H

@@ -56,9 +56,6 @@ int tier_check_network(const struct dsdn_state *s, uint8_t tier, uint32_t holder
     const struct tier_terms *terms = &tier_terms[tier];
     uint64_t wait_ms = dsdn_whole(DSDN_SETTING(s, leave_ms));
     uint32_t nodes = tier_nodes(s);
-    if (!dsdn_state_v6(s))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "--tier needs protocol 6.0.0, which this network does not run yet");
     if (nodes < holders)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,

@@ -294,18 +294,6 @@ uint32_t dsdn_placement_of(const struct dsdn_state *s, uint64_t time_ms, const u
     return plan(&q);
 }
 
-uint32_t dsdn_placement_instead(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
-{
-    struct dsdn_placement out;
-    struct search q = search_chunk(s, time_ms, chunk, 1, &out);
-    q.zone_cnt = 0;
-    for (uint32_t i = 0; i < q.held_cnt[0]; i++) {
-        uint32_t zone = dsdn_node_at(s, q.held[0][i])->zone;
-        if (q.held[0][i] != holder && !taken(&q, zone)) q.zones[q.zone_cnt++] = zone;
-    }
-    return plan(&q) ? out.node[0] : DSDN_NO_ROW;
-}
-
 /* ---- healing ---- */
 
 static bool holds_live(const struct dsdn_state *s, const uint8_t key[64])

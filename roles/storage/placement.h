@@ -55,10 +55,6 @@ bool dsdn_placement_has(struct dsdn_context *c, uint32_t chunk, uint32_t node);
 uint32_t dsdn_placement_of(const struct dsdn_state *s, uint64_t time_ms, const uint8_t hash[32], uint32_t rf,
                            struct dsdn_placement *out);
 
-/* dsdn_placement_instead is the node that the plan would name if the live replica on `holder` became suspect;
- * DSDN_NO_ROW: none. */
-uint32_t dsdn_placement_instead(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
-
 /* dsdn_placement_place is where the walk of a hash begins: its first 8 bytes as a big-endian number. */
 static inline uint64_t dsdn_placement_place(const uint8_t hash[32])
 {

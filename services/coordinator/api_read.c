@@ -147,7 +147,7 @@ void api_object_one(void *self, struct dsdn_request *r)
         if (sparse && (chunk == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk))) continue;
         uint32_t has = chunk == DSDN_NO_ROW ? 0 : dsdn_chunk_at(s, chunk)->live_cnt;
         if (has < live) live = has;
-        if (chunk != DSDN_NO_ROW && (has < o->rf || !dsdn_state_v3(s))) missing += dsdn_chunk_at(s, chunk)->suspects_cnt;
+        if (chunk != DSDN_NO_ROW && has < o->rf) missing += dsdn_chunk_at(s, chunk)->suspects_cnt;
     }
     api_begin(a, &t);
     api_put_hex(&t, "hash", dsdn_zero32(o->root) ? o->object : o->root);

@@ -310,7 +310,7 @@ static uint32_t report(const struct waiting *w, struct dsdn_text *events, uint32
     return cnt;
 }
 
-/* From protocol 3.0.0 on, the log removes a missing replica once it is replaced.  The object is healed then, so the request gets the
+/* The log removes a missing replica once it is replaced.  The object is healed then, so the request gets the
  * answer of a node that holds it.  Returns that node, or DSDN_NO_ROW. */
 static uint32_t healed_by(const struct waiting *w)
 {

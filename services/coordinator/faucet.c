@@ -8,6 +8,7 @@
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "services/host/faucet_work.h"
 #include "services/host/payer.h"
 #include "statemachine/clock.h"
@@ -157,8 +158,8 @@ void faucet_turn(struct coordinator *c)
     const struct dsdn_ev_faucet_opened e = {.limit = {0, f->limit}, .cooldown_ms = f->cooldown_ms};
     f->look_ms = clock_ticks() + PAUSE_MIN_MS;
     if (pending.cnt) return;
-    if (!dsdn_state_v4(host_state(&c->host))) {
-        warn_once(c, "the network's protocol version is older than 4.0.0");
+    if (dsdn_protocol_require_full(dsdn_head(host_state(&c->host))->version, &error)) {
+        warn_once(c, error.message);
     } else if (balance_of(c) <= fees_max(c)) {
         warn_once(c, "the account of --faucet-key has no tokens to spend");
     } else if (submit(c, dsdn_EVENT_faucet_opened, &e, pending.nonce, id, &error)) {
@@ -217,6 +218,8 @@ static bool can_pay(const struct coordinator *c, struct exchange *x, uint64_t *n
         return refuse(x, 503, "FAUCET_BUSY", "this coordinator cannot publish a payment now");
 
     const struct dsdn_state *s = host_state(&c->host);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (dsdn_protocol_require_full(dsdn_head(s)->version, &why)) return refuse(x, 422, "TYPE_DISABLED", "%s", why.message);
     const struct pending pending = find_pending(c, address);
     memcpy(grant, f->key.public_key, 32);
     memcpy(grant + 32, address, 32);

@@ -292,10 +292,8 @@ static int meet_nodes(struct mock *m, const struct dsdn_state *s, struct dsdn_er
 /* The reason of ReplicaRemoved that belongs to one of a duty. */
 static unsigned removal_of(uint8_t reason)
 {
-    enum { DELETED, SURPLUS, FAILED, LEFT };
-    return reason == DSDN_DUTY_REASON_SURPLUS     ? SURPLUS
-           : reason == DSDN_DUTY_REASON_NODE_LEFT ? LEFT
-                                                  : DELETED;
+    enum { DELETED, SURPLUS };
+    return reason == DSDN_DUTY_REASON_SURPLUS ? SURPLUS : DELETED;
 }
 
 /* A node says by itself what a real one would.  Only what it lost it neither gets back nor lets go of before

@@ -121,6 +121,7 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
                                      .catalogue = c->catalogue,
                                      .genesis = c->genesis.hash,
                                      .author_rate_kib = o->author_rate_kib,
+                                     .limits_outdated = !c->catalogue->loaded,
                                      .ended = intake_ended,
                                      .self = c};
     struct dsdn_signer_options signer = {

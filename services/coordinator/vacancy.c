@@ -3,6 +3,7 @@
 #include "roles/committee/committee.h"
 #include "roles/committee/early.h"
 #include "roles/committee/queries.h"
+#include "roles/protocol.h"
 #include "roles/rules.h"
 #include "services/coordinator/committee_private.h"
 
@@ -139,7 +140,7 @@ void vacancy_turn(struct committee *m, uint64_t now_ms)
     bool sits = dsdn_committee_seated(s, epoch, m->key.public_key);
     v->look_ms = now_ms + look_interval(s);
     m->lacks_share = sits && !dsdn_seats_view(m->seats).members;
-    if (!sits || !dsdn_state_rule(s, ceremonies_can_be_early) || !DSDN_SETTING(s, rotation)) {
+    if (!sits || dsdn_protocol_is_outdated(dsdn_head(s)->version) || !DSDN_SETTING(s, rotation)) {
         v->cnt = 0;
         return;
     }

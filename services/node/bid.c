@@ -18,7 +18,7 @@ static const struct {
 } holds[DSDN_BID_HOLDS] = {
     [DSDN_BID_NO_HOLD] = {NULL, NULL},
     [DSDN_BID_OFF] = {"OFF", "--bid is not set"},
-    [DSDN_BID_NO_MARKET] = {"NO_MARKET", "this network has no auctions before protocol 5.0.0"},
+    [DSDN_BID_NO_MARKET] = {"NO_MARKET", "this network must upgrade its protocol first"},
     [DSDN_BID_BARRED] = {"BARRED", "the node is barred from workloads after a compute fault"},
     [DSDN_BID_NO_SLOTS] = {"NO_SLOTS", "the node is not registered with open slots: it must be Active, reach "
                                        "a coordinator and have disk space"},

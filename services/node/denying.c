@@ -90,8 +90,6 @@ static void tell_limits(const struct node_service *p, const struct dsdn_state *s
 {
     const struct dsdn_denial *denial = &p->denying->denial;
     char site[65], owner[65];
-    if (denial->follows_blocklist && !dsdn_state_v5(s))
-        dsdn_line(&p->host.lines, DSDN_WARN, "denied", "this network has no blocklist before protocol 5.0.0");
     for (uint32_t i = 0; i < denial->key_cnt; i++) {
         uint32_t row = dsdn_object_find(s, denial->keys[i]);
         const struct dsdn_row_object *o = row == DSDN_NO_ROW ? NULL : dsdn_object_at(s, row);
@@ -127,7 +125,7 @@ static void tell_replicas(struct node_service *p, const struct dsdn_denied_repli
         when, object, found->liable_cnt);
     dsdn_trouble_on(
         &p->host.lines, &d->liable, "denied", text,
-        "before then, have its owner delete it, or from protocol 6.0.0 on have governance block it");
+        "before then, have its owner delete it, or have governance block it");
 }
 
 static void tell_loss(const struct node_service *p, const struct dsdn_denied_file *file)

@@ -3,6 +3,7 @@
 
 #include "roles/book/queries.h"
 #include "roles/codes.h"
+#include "roles/protocol.h"
 #include "statemachine/clock.h"
 #include "views/amounts.h"
 
@@ -68,9 +69,9 @@ void offer_tell(struct node_service *p)
     p->told_seller = now;
     if (now.sold) tell_breaches(p);
     bool unlisted = dsdn_node_offer_refusal(p->node) == DSDN_PRECONDITION(DSDN_CODE_MARKET_UNLISTED);
-    bool closed = p->options->offer_price && !dsdn_state_v5(host_state(&p->host));
+    bool closed = p->options->offer_price && dsdn_protocol_is_outdated(dsdn_head(host_state(&p->host))->version);
     if ((unlisted || closed) && !p->told_no_offer)
         dsdn_line(&p->host.lines, DSDN_WARN, "offer", "no slots are offered: %s",
-                  closed ? "this network has no order book before protocol 5.0.0" : "only listed operators can trade on this network, and the founders list one with `dsdn-validator decide admit`");
+                  closed ? "this network must upgrade its protocol first" : "only listed operators can trade on this network, and the founders list one with `dsdn-validator decide admit`");
     p->told_no_offer = unlisted || closed;
 }

@@ -54,7 +54,6 @@ static void tell_subsidy(struct node_service *p)
     const struct dsdn_state *s = host_state(&p->host);
     struct dsdn_subsidy_claim claim;
     char tokens[CLI_TOKENS_LEN];
-    if (!dsdn_state_v4(s)) return;
     dsdn_outcome outcome = dsdn_subsidy_claim(s, p->key.public_key, dsdn_head(s)->time_ms, &claim);
     if (outcome == DSDN_RESULT(OK) || outcome == DSDN_UNMET(SUBSIDY_CLOSED) || outcome == DSDN_UNMET(NODE_UNKNOWN)) return;
     if (claim.month == p->subsidy_told.month && outcome == p->subsidy_told.outcome) return;

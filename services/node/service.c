@@ -6,6 +6,7 @@
 #include "net/proxy/destinations.h"
 #include "net/rpc/services.h"
 #include "roles/book/queries.h"
+#include "roles/protocol.h"
 #include "roles/rules.h"
 #include "roles/work/queries.h"
 #include "sinks/files/renewal.h"
@@ -298,7 +299,7 @@ static void remove_service(struct hosted *h)
 /* The owner has copied /data to the space of the new key, or begins without any. */
 static bool has_new_data_key(const struct hosted *h, const struct service_description *d)
 {
-    return d->has_body && dsdn_state_rule(host_state(&h->node->host), contracts_can_renew) &&
+    return d->has_body && !dsdn_protocol_is_outdated(dsdn_head(host_state(&h->node->host))->version) &&
            sodium_memcmp(d->body.data_seed, h->next->body->data_seed, 32);
 }
 

@@ -3,6 +3,7 @@
 #include "roles/amount.h"
 #include "roles/duties/handover.h"
 #include "roles/duties/shed.h"
+#include "roles/protocol.h"
 #include "roles/receipts/pot.h"
 #include "roles/storage/queries.h"
 #include "sinks/node/release.h"
@@ -273,7 +274,7 @@ int shed_start(struct node_service *p, uint32_t percent, bool at_once, struct ds
 {
     const struct dsdn_state *s = host_state(&p->host);
     uint32_t me = dsdn_node_find(s, p->key.public_key);
-    if (!dsdn_state_v3(s)) return dsdn_fail(error, DSDN_E_TYPE_DISABLED, "shedding needs protocol 3.0.0 or later");
+    if (dsdn_protocol_require_full(dsdn_head(s)->version, error)) return DSDN_E_USAGE;
     if (me == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "this node is not registered");
     if (!coordinators_have_route(&p->host.post.coordinators))
         return dsdn_fail(error, DSDN_E_USAGE, "the node needs --join or --coordinator, or each move would cost a fee on Celestia");

@@ -3,6 +3,7 @@
 
 #include "net/port_taken.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "sinks/node/midstates.h"
 
 #include <stdlib.h>
@@ -27,11 +28,20 @@ static void request_done(struct work_item *item)
     dsdn_carry_reply(p->carrier, r->in.slot, r->len);
 }
 
+/* What the log has assigned is still taken.  A transfer has no room for a message, so the uploader gets that from the coordinator. */
+static void refuse_upload_if_outdated(const struct node_service *p, struct request *r)
+{
+    bool brings = r->job.ask.kind == DSDN_ASK_OFFER || r->job.ask.kind == DSDN_ASK_PUT;
+    if (brings && !r->visit.entry.given && dsdn_protocol_is_outdated(dsdn_head(host_state(&p->host))->version))
+        r->visit.refusal = DSDN_E_AUTHORITY;
+}
+
 void node_request_serve(struct request *r, enum work_kind kind)
 {
     struct node_service *p = r->program;
     if (r->job.ask.kind != DSDN_ASK_CREDIT) {
         dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
+        refuse_upload_if_outdated(p, r);
         denying_judge(p, r);
         dsdn_holdback_judge(&p->holdback, host_state(&p->host), p->key.public_key, &r->visit, clock_ticks(),
                             &r->job);

@@ -23,7 +23,7 @@ static enum validator_audit mode_of(const struct validator *p)
 {
     const struct dsdn_state *s = host_state(p->host);
     if (p->options->audit != VALIDATOR_AUDIT_AUTO) return p->options->audit;
-    return dsdn_state_v4(s) && DSDN_SETTING(s, duty_ms) ? VALIDATOR_AUDIT_MIRROR : VALIDATOR_AUDIT_OFF;
+    return DSDN_SETTING(s, duty_ms) ? VALIDATOR_AUDIT_MIRROR : VALIDATOR_AUDIT_OFF;
 }
 
 static void warn(void *self, const char *message)

@@ -36,7 +36,7 @@ static int dismiss(struct validator *p, const uint8_t heir[32], uint64_t *height
     if (dsdn_equal32(dsdn_head(s)->authority, heir)) return DSDN_OK;
     if (!dsdn_sequencer_overdue(s, dsdn_head(s)->time_ms))
         return dsdn_fail(error, DSDN_E_AUTHORITY,
-                         "the sequencer cannot be dismissed: that needs protocol 3.0.0, and an overdue epoch or a resigned seat. "
+                         "the sequencer cannot be dismissed: that needs an overdue epoch or a resigned seat. "
                          "An epoch ends only while the parameter rotation is 1; see docs/reference/key-replacement.md");
     int rc = validator_gather(p, &a, dsdn_EVENT_sequencer_dismissed, &e, error);
     if (!rc) rc = direct_post_bundle(&p->host->follower, (struct dsdn_view){a.petition.bundle.bytes, a.petition.bundle.len}, height, error);

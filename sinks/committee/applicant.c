@@ -12,6 +12,7 @@
 #include "roles/disputes/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/dealer.h"
+#include "roles/protocol.h"
 #include "roles/receipts/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
@@ -232,7 +233,7 @@ static bool may_be_drawn(const struct dsdn_state *s, const uint8_t key[32])
 {
     uint32_t row = dsdn_sys_validator_find(s, key);
     bool stands_by = row != DSDN_NO_ROW && dsdn_sys_validator_at(s, row)->status == DSDN_VALIDATOR_CANDIDATE;
-    return dsdn_validator_active(s, key) || (stands_by && dsdn_state_rule(s, ceremonies_can_be_early));
+    return dsdn_validator_active(s, key) || (stands_by && !dsdn_protocol_is_outdated(dsdn_head(s)->version));
 }
 
 bool dsdn_applicant_is_unlisted(const struct dsdn_state *s, const uint8_t key[32])

@@ -16,12 +16,10 @@ static void offer(const struct dsdn_state *s, uint32_t node, struct dsdn_upload_
 static void replicas(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk,
                      struct dsdn_upload_seen *seen)
 {
-    uint32_t nodes[DSDN_REPLICAS_MAX], zones[DSDN_REPLICAS_MAX] = {0},
-                                       cnt = dsdn_query_replicas(s, chunk, nodes), want;
+    uint32_t nodes[DSDN_REPLICAS_MAX], cnt = dsdn_query_replicas(s, chunk, nodes), want;
     struct dsdn_placement plan;
     for (uint32_t i = 0; i < cnt; i++) {
         const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, chunk, nodes[i]));
-        uint32_t zone = dsdn_node_at(s, nodes[i])->zone, same = 0;
         if (r->state != DSDN_REPLICA_SUSPECT && !dsdn_replica_leaving(s, dsdn_query_replica(s, chunk, nodes[i]))) seen->planned++;
         if (r->state == DSDN_REPLICA_ASSIGNED) {
             offer(s, nodes[i], seen);
@@ -29,12 +27,8 @@ static void replicas(const struct dsdn_state *s, uint64_t time_ms, uint32_t chun
             uint64_t due = dsdn_clock_wall(s, r->deadline_ms), left = due > time_ms ? due - time_ms : 0;
             if (!seen->lapse_ms || left < seen->lapse_ms) seen->lapse_ms = left;
         }
-        if (r->state != DSDN_REPLICA_LIVE) continue;
-        seen->live++;
-        while (same < seen->zones && zones[same] != zone) same++;
-        if (same == seen->zones) zones[seen->zones++] = zone;
+        if (r->state == DSDN_REPLICA_LIVE) seen->live++;
     }
-    if (dsdn_state_v3(s)) seen->zones = UINT8_MAX;
     if (seen->assigned && !dsdn_placement_plan(s, time_ms, chunk, 1, &plan)) seen->lapse_ms = 0;
     want = dsdn_placement_want(s, chunk);
     cnt = want ? dsdn_placement_plan(s, time_ms, chunk, want, &plan) : 0;

@@ -149,7 +149,6 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
     u->object = seen->object;
     p->declared = seen->declared;
     p->live = seen->declared ? seen->live : 0;
-    p->zones = seen->zones;
     p->planned = seen->planned;
     if (seen->node_cnt && p->unplaced) {
         p->unplaced = false;
@@ -704,7 +703,6 @@ void dsdn_upload_status(const struct dsdn_upload *u, struct dsdn_upload_status *
     s.delivered = delivered < all ? s.size / all * delivered : s.size;
     if (least) {
         s.live = least->live;
-        s.zones = least->zones;
         s.planned = least->planned;
         s.awaits = least->awaits != 0;
         s.silent = s.awaits && away_listed(&u->away, least->awaits);

@@ -41,7 +41,6 @@ struct dsdn_upload_seen {
     bool conflict;    /* something else stands in its place: this upload cannot go on */
     uint8_t rf;       /* copies that the object asks for, when it is declared; 0: not known */
     uint8_t live;     /* live replicas ... */
-    uint8_t zones;    /* ... in how many zones; UINT8_MAX from protocol 3.0.0 on, where a new node in any zone will do */
     uint8_t planned;  /* nodes that hold it or are to hold it; below rf: the network has no more for now */
     uint8_t assigned; /* nodes that wait for the bytes ... */
     uint64_t lapse_ms; /* ... and how long until another one gets the copy of the first that is too late; 0: there is no other */
@@ -164,7 +163,7 @@ struct dsdn_upload_status {
     uint32_t sent;           /* ... that a node confirmed or holds */
     uint32_t declared;       /* ... that the log has */
     uint32_t stored;         /* ... that have rf live replicas */
-    uint8_t rf, live, zones; /* live replicas of the chunk that has the fewest, and their zones */
+    uint8_t rf, live;        /* live replicas of the chunk that has the fewest */
     uint8_t planned;         /* nodes that it has or is to have */
     bool awaits;             /* a node is to have that chunk next ... */
     uint8_t node[8];         /* ... whose id begins like this */

@@ -36,7 +36,7 @@ struct progress {
     uint32_t lapse_min; /* when another one is to, if that one does not get it */
     uint32_t sum;      /* CRC32C of what it holds of the file */
     uint16_t tries;
-    uint8_t live, zones, planned;
+    uint8_t live, planned;
     bool declared, busy; /* busy: in a slot */
     bool promised;       /* it was sent before the log assigned it */
     bool unplaced;       /* again_ms only waits for an assignment */

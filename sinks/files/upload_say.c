@@ -3,8 +3,6 @@
 
 #include <stdio.h>
 
-static const char *const ordinal[] = {"another", "a second", "a third", "a fourth", "a fifth"};
-
 /* The longest is "node " and 16 digits. */
 static const char *who(const struct dsdn_upload_status *s, dsdn_upload_words *in, char out[32])
 {
@@ -48,9 +46,6 @@ void dsdn_upload_say(const struct dsdn_upload_status *s, dsdn_upload_words *in, 
         snprintf(out, cap, in("stored %u of %u, waiting for %s, which does not respond"), s->live, s->rf, who(s, in, node));
     else if (s->planned >= s->rf)
         snprintf(out, cap, in("stored %u of %u, waiting for %s to finish its copy"), s->live, s->rf, who(s, in, node));
-    else if (s->zones == UINT8_MAX)
-        snprintf(out, cap, in("stored %u of %u, waiting for a node in %s zone"), s->live, s->rf, in("any"));
-    else /* each copy in its own zone: the next one wants one more */
-        snprintf(out, cap, in("stored %u of %u, waiting for a node in %s zone"), s->live, s->rf,
-                 in(ordinal[s->zones == s->live && s->zones < 5 ? s->zones : 0]));
+    else
+        snprintf(out, cap, in("stored %u of %u, waiting for a node in any zone"), s->live, s->rf);
 }

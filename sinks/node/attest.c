@@ -7,6 +7,7 @@
 #include "roles/attestation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
+#include "roles/protocol.h"
 
 static struct dsdn_ev_attestation_submitted description(const struct dsdn_node *n)
 {
@@ -37,9 +38,10 @@ void node_attest_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool 
     const uint8_t *me = n->options.key->public_key;
     struct attest *t = &n->compute.attest;
     t->describes = t->weighs = false;
-    if (!dsdn_state_v5(s) || !n->options.computes || n->options.direct || dsdn_worker_find(s, me) == DSDN_NO_ROW) return;
+    if (!n->options.computes || n->options.direct || dsdn_worker_find(s, me) == DSDN_NO_ROW) return;
     const struct dsdn_row_device *a = dsdn_attestation_of(s, me);
     if (a) look_at_benchmark(n, v, a, heard);
+    if (dsdn_protocol_is_outdated(dsdn_head(s)->version)) return;
     if (n->bundle || v->now_ms < t->next_ms || !dsdn_gas_to_spare(s, me)) return;
     const struct dsdn_ev_attestation_submitted e = description(n);
     t->describes = (n->options.attests || dsdn_attestation_wanted(s)) && !dsdn_attestation_said(s, me, &e);

@@ -3,6 +3,7 @@
 
 #include "roles/book/queries.h"
 #include "roles/dsdn.h"
+#include "roles/rules.h"
 #include "statemachine/clock.h"
 
 enum { BEATS_A_TIMEOUT = 8 /* heartbeats in the time after which a node counts as gone */ };
@@ -24,13 +25,13 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
     if (node_awaits_bundle(n, s)) return false;
     const struct dsdn_row_node *me = dsdn_node_at(s, row);
     if (me->status == DSDN_NODE_CLOSED) return false;
-    if (me->status == DSDN_NODE_BANNED && !(dsdn_state_v3(s) && me->replica_cnt)) return false;
+    if (me->status == DSDN_NODE_BANNED && !(dsdn_state_rule(s, banned_holder_sends_heartbeats) && me->replica_cnt)) return false;
     uint64_t pause = (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / BEATS_A_TIMEOUT,
              least = (uint64_t)DSDN_SETTING(s, heartbeat_min_interval_ms) + 1000, log_ms = dsdn_head(s)->time_ms,
              time_ms = v->time_ms > log_ms ? v->time_ms : log_ms;
     /* Silence for retire_ms would end the protection of its replicas. */
     uint64_t protection = (uint64_t)DSDN_SETTING(s, retire_ms) / BEATS_A_TIMEOUT;
-    if (dsdn_state_v3(s) && me->status != DSDN_NODE_ACTIVE && protection < pause) pause = protection;
+    if (me->status != DSDN_NODE_ACTIVE && protection < pause) pause = protection;
     /* Two programs with one key do not beat at the same moment for ever, though machines of one image begin nearly together. */
     pause += (n->beats.begun_ms * 0x9e3779b97f4a7c15u >> 32) % (pause / 4 + 1);
     if (contract_needs_beat(s, me->id, log_ms)) return true;
@@ -46,7 +47,7 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
 
 bool dsdn_node_owes_beat(const struct dsdn_node *n, const struct dsdn_node_view *v)
 {
-    return dsdn_state_v5(v->state) && dsdn_node_beats(n, v) && contract_needs_beat(v->state, n->options.key->public_key, v->time_ms);
+    return dsdn_node_beats(n, v) && contract_needs_beat(v->state, n->options.key->public_key, v->time_ms);
 }
 
 /* A heartbeat names the newest batch that its author knew.  What ran here before cannot have known more than there was when this

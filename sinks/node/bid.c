@@ -10,6 +10,7 @@
 #include "roles/gas/queries.h"
 #include "roles/market/queries.h"
 #include "roles/matrix/queries.h"
+#include "roles/protocol.h"
 #include "roles/work/queries.h"
 
 enum {
@@ -130,9 +131,9 @@ static enum dsdn_bid_hold look(struct dsdn_node *n, const struct dsdn_state *s)
 {
     const uint8_t *me = n->options.key->public_key;
     struct dsdn_node_bids *seen = &n->bidding.seen;
-    if (dsdn_state_v5(s)) count_auctions(s, me, seen); /* bids from before a restart without --bid still bind the node */
+    count_auctions(s, me, seen); /* bids from before a restart without --bid still bind the node */
     if (!n->options.bid.percent) return DSDN_BID_OFF;
-    if (!dsdn_state_v5(s)) return DSDN_BID_NO_MARKET;
+    if (dsdn_protocol_is_outdated(dsdn_head(s)->version)) return DSDN_BID_NO_MARKET;
     if (n->bundle) return seen->hold; /* it may contain bids */
 
     uint32_t node = dsdn_node_find(s, me), row = dsdn_worker_find(s, me);

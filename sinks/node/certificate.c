@@ -3,7 +3,6 @@
 #include "sinks/node/private.h"
 
 #include "roles/dsdn.h"
-#include "roles/duties/retire.h"
 #include "sinks/transfer/pin.h"
 
 enum { PAUSE_MS = 600000 /* after an event without effect; doubled each time */, DOUBLINGS = 7 };
@@ -28,8 +27,6 @@ void node_certificate_look(struct dsdn_node *n, const struct dsdn_node_view *v)
         c->next_ms = c->tries = 0;
         return;
     }
-    /* Before version 3 a node retires by letting its certificate expire, which also ends the pin. */
-    if (n->retirement.not_after || (!dsdn_state_v3(s) && dsdn_retiring(s, me))) return;
     c->due = (row->status == DSDN_NODE_ACTIVE || row->status == DSDN_NODE_QUARANTINED) && v->now_ms >= c->next_ms &&
              node_has_spare_gas(n, s);
 }

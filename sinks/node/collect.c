@@ -1,10 +1,11 @@
-/* collect.c: when the node turns its rent into a receipt under protocol 3.0.0 (roles/receipts/pot.h).
+/* collect.c: when the node turns its rent into a receipt (roles/receipts/pot.h).
  *
  * A collection is followed by challenges, and a miss is fined.  So the node collects only while it follows the log and knows of
  * no lost replica.  The challenges are answered like any others, and pay.c claims the receipt. */
 #include "sinks/node/private.h"
 
 #include "roles/amount.h"
+#include "roles/duties/retire.h"
 #include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 
@@ -62,10 +63,12 @@ uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_v
     uint64_t time_ms = dsdn_head(s)->time_ms;
     if (dsdn_collect_refusal(s, me, time_ms)) return 0;
     const struct dsdn_row_pot *pot = dsdn_pot_at(s, dsdn_pot_find(s, me));
-    bool requested = pot->collected_ms < n->pay.asked_ms || pot->collected_ms < n->retirement.since_ms || n->subsidy.needs_receipt;
+    uint32_t node = dsdn_node_find(s, me);
+    uint64_t retiring_ms = dsdn_retiring(s, node) ? dsdn_node_at(s, node)->retiring_ms : 0;
+    bool requested = pot->collected_ms < n->pay.asked_ms || pot->collected_ms < retiring_ms || n->subsidy.needs_receipt;
     if ((!requested && (!scheduled(n, pot, time_ms) || recovering(n, s, pot, time_ms))) || !healthy(n, v)) return 0;
     struct dsdn_collection due = dsdn_collection_of(s, me, time_ms);
     uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 1;
     if (!due.reward || due.reward < cost || (!requested && !worthwhile(n, s, pot, due.reward))) return 0;
-    return due.events < OWNERS ? due.events : OWNERS;
+    return due.events < COLLECTIONS ? due.events : COLLECTIONS;
 }

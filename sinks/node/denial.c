@@ -2,6 +2,7 @@
 
 #include "roles/chain/queries.h"
 #include "roles/duties/former.h"
+#include "roles/protocol.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -98,9 +99,9 @@ enum dsdn_loss dsdn_denial_loss(const struct dsdn_state *s, uint32_t chunk, uint
     if (r->state == DSDN_REPLICA_ASSIGNED || dsdn_chunk_at(s, chunk)->live_cnt > live ||
         dsdn_piece_rebuildable(s, chunk))
         return DSDN_LOSS_NONE;
-    bool liable = dsdn_state_v3(s) && dsdn_stake_judged(s) && (live || r->deadline_ms) &&
+    bool liable = dsdn_stake_judged(s) && (live || r->deadline_ms) &&
                   (o->rf > 1 || dsdn_chunk_is_piece(s, chunk));
-    bool excused = dsdn_state_rule(s, blocked_content_may_be_dropped) && dsdn_object_blocked(s, o);
+    bool excused = !dsdn_protocol_is_outdated(dsdn_head(s)->version) && dsdn_object_blocked(s, o);
     return liable && !excused ? DSDN_LOSS_STAKE : DSDN_LOSS_DATA;
 }
 

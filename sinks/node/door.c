@@ -20,7 +20,6 @@ struct promise {
     bool moves;          /* something was brought since the last tidy */
     bool whole;          /* it is stored */
     bool declared;       /* the log had it once */
-    bool signs;          /* as in struct dsdn_door_entry */
     uint64_t since_ms;   /* of the log */
 };
 
@@ -69,7 +68,7 @@ static int describe(const struct dsdn_door *g, const struct dsdn_state *s, const
         memcpy(e->content, p->content, 32);
         memcpy(e->root, p->root, 32);
         e->size = p->size;
-        e->signs = p->signs;
+        e->signs = true;
     }
     return p ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
@@ -284,9 +283,7 @@ static bool awaited(const struct dsdn_door *g, const struct dsdn_state *s, const
         dsdn_placement_plan(s, time_ms, row, want, &plan);
         return planned(&plan, me);
     }
-    bool version_2 = dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0);
-    if (!(version_2 ? dsdn_offer_owned(peer, chunk, offer, root) : dsdn_equal32(chunk, offer->content)))
-        return false;
+    if (!dsdn_offer_owned(peer, chunk, offer, root)) return false;
     uint32_t object = dsdn_query_object(s, peer, offer->object);
     dsdn_placement_of(s, time_ms, chunk,
                       object == DSDN_NO_ROW ? DSDN_PLACEMENT_MAX : dsdn_object_at(s, object)->rf, &plan);
@@ -300,7 +297,7 @@ static bool is_spare(struct dsdn_door *g, const struct dsdn_state *s, const uint
     uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node);
     if (row == DSDN_NO_ROW) return false;
     if (!dsdn_equal32(dsdn_object_at(s, dsdn_chunk_at(s, row)->object)->owner, peer)) return false;
-    if (!dsdn_state_v3(s) || !dsdn_former_content(s, row) || !dsdn_natural_update(&g->natural, s)) return false;
+    if (!dsdn_former_content(s, row) || !dsdn_natural_update(&g->natural, s)) return false;
     return dsdn_spare_candidate(&g->natural, s, row, me);
 }
 
@@ -355,7 +352,6 @@ static int promise(struct dsdn_door *g, const uint8_t peer[32], const uint8_t ch
     memcpy(p->content, offer->content, 32);
     memcpy(p->root, root, 32);
     memcpy(p->owner, peer, 32);
-    p->signs = dsdn_offer_owned(peer, chunk, offer, root);
     return DSDN_OK;
 }
 
@@ -494,7 +490,7 @@ static void spare_former(const struct dsdn_state *s, struct drop *files, uint32_
 {
     bool any = false;
     for (uint32_t i = 0; i < cnt; i++) any |= files[i].purges;
-    if (!any || !dsdn_state_v3(s)) return;
+    if (!any) return;
     qsort(files, cnt, sizeof *files, by_bytes);
     for (uint32_t row = 0; row < s->tables[dsdn_TABLE_chunk].row_end; row++) {
         const uint8_t *content = dsdn_former_content(s, row);

@@ -14,7 +14,7 @@
  *
  * A signed leaf is evidence against the node if the log ever has another hash in that place.  So a leaf is
  * served only from a file with the declared size and root, and it is signed only if the node holds or was
- * promised the chunk, the chunk's key fixes its tree (protocol 2.0.0), and the log counts its leaves as
+ * promised the chunk, the chunk's key fixes its tree, and the log counts its leaves as
  * transfers do.  Other leaves are served unsigned.
  *
  * The door belongs to the loop thread and has no locks.  A request is judged there, and the worker that

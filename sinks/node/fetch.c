@@ -189,8 +189,7 @@ static uint32_t sources(struct dsdn_node *n, const struct dsdn_state *s, const u
     }
     /* The live ones may all be on nodes that left and were switched off, or that withhold the chunk.  And a
      * suspect holder of a large chunk may have the leaves that they lack. */
-    bool doubtful = dsdn_size_is_large(k->size) || !cnt || !dsdn_copies_staying(s, row) ||
-                    (t && t->tries && dsdn_state_v3(s));
+    bool doubtful = dsdn_size_is_large(k->size) || !cnt || !dsdn_copies_staying(s, row) || (t && t->tries);
     for (uint32_t i = 0; i < k->suspects_cnt && doubtful && cnt < DSDN_NODE_SOURCES; i++)
         if (k->suspects[i] != me) memcpy(out[cnt++], dsdn_node_at(s, k->suspects[i])->id, 32);
     uint32_t departed[DSDN_NODE_SOURCES], more = dsdn_follow_departed(s, row, departed, DSDN_NODE_SOURCES - cnt);

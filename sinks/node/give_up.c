@@ -1,15 +1,14 @@
 #include "sinks/node/private.h"
 
 #include "net/backoff.h"
-#include "roles/authority/liveness.h"
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
-#include "roles/duties/retire.h"
 #include "roles/gas/queries.h"
+#include "roles/protocol.h"
 #include "roles/storage/copies.h"
 #include "statemachine/clock.h"
 
-enum { REPEAT_MS = 5000, REPEAT_MAX_MS = 3600000, BEATS_PER_GRACE = 3 };
+enum { REPEAT_MS = 5000, REPEAT_MAX_MS = 3600000 };
 
 void dsdn_node_deny(struct dsdn_node *n, const struct dsdn_denial *d)
 {
@@ -33,29 +32,18 @@ struct dsdn_denied_replicas dsdn_node_denied(const struct dsdn_node *n)
 
 /* ---- choosing events ---- */
 
-/* Before protocol 3.0.0 only a reported loss moves a replica, so the chunk must have another copy and
- * somewhere to go. */
-static enum give_up_by event_for_live(const struct dsdn_denial *d, const struct dsdn_state *s, uint32_t chunk,
-                                      uint32_t replica)
-{
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    if (d->erases)
-        return dsdn_replica_at(s, replica)->leaving == DSDN_LEAVING_LOST ? GIVE_UP_NOT : GIVE_UP_REPORT;
-    if (dsdn_state_v3(s)) return dsdn_replica_leaving(s, replica) ? GIVE_UP_NOT : GIVE_UP_RELEASE;
-    return k->live_cnt > 1 && k->suspects_cnt < DSDN_SUSPECT_MAX && dsdn_retire_has_target(s, chunk)
-               ? GIVE_UP_REPORT
-               : GIVE_UP_NOT;
-}
-
-/* A suspect replica stays until it is replaced, because it keeps the chunk from being assigned here again. */
+/* A suspect replica stays until it is replaced, because it keeps the chunk from being assigned here again.
+ * On an outdated network the node only reports what it has erased. */
 static enum give_up_by event_for(const struct dsdn_denial *d, const struct dsdn_state *s, uint32_t chunk,
                                  uint32_t replica)
 {
     uint8_t state = dsdn_replica_at(s, replica)->state,
             wanted = dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->rf;
-    if (state == DSDN_REPLICA_LIVE) return event_for_live(d, s, chunk, replica);
-    if (state == DSDN_REPLICA_ASSIGNED)
-        return dsdn_state_rule(s, assignments_can_be_withdrawn) ? GIVE_UP_REMOVE : GIVE_UP_NOT;
+    if (state == DSDN_REPLICA_LIVE && d->erases)
+        return dsdn_replica_at(s, replica)->leaving == DSDN_LEAVING_LOST ? GIVE_UP_NOT : GIVE_UP_REPORT;
+    if (dsdn_protocol_is_outdated(dsdn_head(s)->version)) return GIVE_UP_NOT;
+    if (state == DSDN_REPLICA_LIVE) return dsdn_replica_leaving(s, replica) ? GIVE_UP_NOT : GIVE_UP_RELEASE;
+    if (state == DSDN_REPLICA_ASSIGNED) return GIVE_UP_REMOVE;
     return dsdn_copies_staying(s, chunk) >= wanted ? GIVE_UP_REMOVE : GIVE_UP_NOT;
 }
 
@@ -106,15 +94,6 @@ static void count_replica(struct give_up *g, const struct dsdn_state *s, const s
     memcpy(found->slash_object, dsdn_object_at(s, dsdn_chunk_at(s, d->chunk)->object)->object, 32);
 }
 
-/* The coordinator takes a silent node with an unfilled assignment for one that has stopped following the log.
- */
-static void keep_in_touch(struct dsdn_node *n, const struct dsdn_node_view *v)
-{
-    if (dsdn_state_rule(v->state, assignments_can_be_withdrawn) || v->now_ms < n->give_up.beat_ms) return;
-    n->give_up.beat_ms = v->now_ms + dsdn_liveness_grace(v->state) / BEATS_PER_GRACE;
-    n->beats.soon = true;
-}
-
 enum give_up_duty node_give_up_duty(struct dsdn_node *n, const struct dsdn_node_view *v,
                                     const struct dsdn_duty *d)
 {
@@ -125,7 +104,6 @@ enum give_up_duty node_give_up_duty(struct dsdn_node *n, const struct dsdn_node_
     if (d->duty == DSDN_DUTY_DROP) return DUTY_ALLOWED;
     plan(g, s, d->chunk, d->replica);
     uint8_t state = dsdn_replica_at(s, d->replica)->state;
-    if (state == DSDN_REPLICA_ASSIGNED) keep_in_touch(n, v);
     bool needed = state == DSDN_REPLICA_LIVE || dsdn_denial_loss(s, d->chunk, d->node);
     return needed && !g->denial->erases ? DUTY_UNFETCHED : DUTY_IGNORED;
 }

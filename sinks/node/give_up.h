@@ -21,7 +21,6 @@ struct give_up {
     uint64_t digest, sent_digest; /* of those events, and of the last ones that were sent */
     uint32_t repeats;
     uint64_t repeat_ms; /* the same events are not sent again before */
-    uint64_t beat_ms;
     uint8_t refused[GIVE_UP_FIRST][32];
     uint32_t refused_cnt; /* ever */
 };

@@ -146,7 +146,6 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
     if (d->duty == DSDN_DUTY_PROVE) {
         t->aim = AIM_PROVE;
         t->due = (struct dsdn_possession){d->leaf, d->leaves, d->block};
-        t->confirms = !d->leaves;
         t->hope = t->hope || dsdn_follow_departed(s, d->chunk, &(uint32_t){0}, 1);
         const struct dsdn_row_replica *r = dsdn_replica_at(s, d->replica);
         t->assigned = r->state == DSDN_REPLICA_ASSIGNED;
@@ -156,16 +155,10 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
                       r->deadline_ms <= dsdn_time_after(dsdn_clock_latest(s), DSDN_SETTING(s, abandon_ms));
         return true;
     }
-    /* The file may be the last copy.  It goes as an orphan, once no chunk needs it (dsdn_node_contents). */
-    if (d->reason == DSDN_DUTY_REASON_NODE_LEFT) return false;
     if (d->duty == DSDN_DUTY_DROP) {
-        t->aim = d->reason == DSDN_DUTY_REASON_SURPLUS ? AIM_REMOVE
-                 : d->reason == DSDN_DUTY_REASON_NODE_INACTIVE ? AIM_LEAVE
-                                                               : AIM_PURGE;
+        t->aim = d->reason == DSDN_DUTY_REASON_SURPLUS ? AIM_REMOVE : AIM_PURGE;
         t->unpaid = t->aim == AIM_PURGE && unpaid(s, d->chunk);
-        t->reason = t->aim == AIM_PURGE    ? REMOVED_DELETED
-                    : t->aim == AIM_REMOVE ? REMOVED_SURPLUS
-                                           : REMOVED_LEFT;
+        t->reason = t->aim == AIM_PURGE ? REMOVED_DELETED : REMOVED_SURPLUS;
         return true;
     }
     bool leaving = live && d->reason == DSDN_DUTY_REASON_MOVING;
@@ -178,7 +171,7 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
     if (!known && !lost) add_to_check(l, t->content);
     t->have = lost ? HAVE_NO : HAVE_UNKNOWN;
     if (d->reason == DSDN_DUTY_REASON_NODE_INACTIVE) return known || lost;
-    if (node_retire_releases(l->n, s, d->chunk) || known || lost) return true;
+    if (known || lost) return true;
     /* Its successor is on its way, and the row will go without a word from this node. */
     t->aim = AIM_LEAVE;
     t->reason = REMOVED_SURPLUS;
@@ -199,7 +192,6 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     t->unasked = now.unasked;
     t->assigned = now.assigned;
     t->due = now.due;
-    t->confirms = now.confirms;
     t->reason = now.reason;
     t->unpaid = now.unpaid;
     t->shared = false;
@@ -225,7 +217,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
 
 static bool is_return(const struct dsdn_state *s, const struct dsdn_duty *d)
 {
-    return d->duty == DSDN_DUTY_PROVE && d->reason == DSDN_DUTY_REASON_SUSPECT && dsdn_state_v3(s) && !dsdn_chunk_short(s, d->chunk);
+    return d->duty == DSDN_DUTY_PROVE && d->reason == DSDN_DUTY_REASON_SUSPECT && !dsdn_chunk_short(s, d->chunk);
 }
 
 /* Whether a replica that has no task yet gets one in this look. */
@@ -282,7 +274,7 @@ static void take(struct look *l, const struct dsdn_duty *d)
         bool live = d->duty == DSDN_DUTY_HOLD && dsdn_replica_at(l->v->state, d->replica)->state == DSDN_REPLICA_LIVE;
         /* An earlier process proved it, and the check after the start passed it over.  The disk may have been replaced since. */
         if (live && old && old->assigned && !old->proof) dsdn_node_recheck(n);
-        l->held += dsdn_state_v3(l->v->state) ? live : d->reason == DSDN_DUTY_REASON_LIVE;
+        l->held += live;
         return;
     }
     t.rebuilds = t.aim <= AIM_RESTORE && dsdn_piece_rebuildable(l->v->state, d->chunk) &&
@@ -339,7 +331,7 @@ static void find_elsewhere(struct dsdn_node *n, const struct dsdn_state *s, stru
         if (go[i]->reason != REMOVED_DELETED || go[i]->searched) continue;
         due = go[i]->searched = true;
     }
-    if (!due || !dsdn_state_v3(s)) return;
+    if (!due) return;
     bool indexed = content_index_update(&n->contents, s);
     for (uint32_t i = 0; i < cnt; i++) {
         bool repeated = i && dsdn_equal32(go[i]->content, go[i - 1]->content);
@@ -406,7 +398,6 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     bool heard = node_heard(n, v);
     n->rollbacks = v->rollbacks;
     n->log_ms = dsdn_head(s)->time_ms;
-    node_retire_look(n, v);
     node_certificate_look(n, v);
     node_subsidy_look(n, v);
     node_offer_look(n, v);

@@ -2,7 +2,7 @@
 
 #include "net/backoff.h"
 #include "roles/dsdn.h"
-#include "roles/rules.h"
+#include "roles/protocol.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -224,7 +224,7 @@ static bool leave(struct dsdn_node *n, struct task *t, const struct dsdn_node_vi
 static bool decline(struct dsdn_node *n, struct task *t, const struct dsdn_node_view *v)
 {
     if (!t->assigned || !node_lacks(t) || t->code != DSDN_E_NO_SPACE ||
-        !dsdn_state_rule(v->state, assignments_can_be_withdrawn) || !node_has_spare_gas(n, v->state))
+        dsdn_protocol_is_outdated(dsdn_head(v->state)->version) || !node_has_spare_gas(n, v->state))
         return false;
     t->declines = true;
     node_ready(n, t, v->now_ms);

@@ -15,18 +15,19 @@
  * again.
  *
  *     assigned      the bytes come from a live holder, or its owner brings them; then ReplicaAdded
- *     lost piece    decoded from other pieces of its stripe; PieceRebuildFailed if that does not give the
- * declared bytes asked         ReplicaAdded with the block that was drawn damaged, gone
- * ReplicaMissingReported about itself, and fetched meanwhile; then as if it were assigned holes         in a
- * large chunk: fetched or decoded again, and reported only if that fails for an hour no room       from
- * protocol 6.0.0 on, ReplicaRemoved declines the assignment surplus       ReplicaRemoved first; once the row
- * is gone for ever the file goes to the trash deleted       once the request cannot be rolled back the file
- * is purged; then ReplicaRemoved rent ended    the same, but the file goes to the trash retiring      rent is
- * collected, then replicas are released a few at a time (roles/duties/retire.h) earned RewardCollected, once
- * per period (collect.c); a receipt is claimed as soon as it can be (ClaimSubmitted)
+ *     lost piece    decoded from other pieces of its stripe; PieceRebuildFailed if that does not give the declared bytes
+ *     asked         ReplicaAdded with the block that was drawn
+ *     damaged, gone ReplicaMissingReported about itself, and fetched meanwhile; then as if it were assigned
+ *     holes         in a large chunk: fetched or decoded again, and reported only if that fails for an hour
+ *     no room       ReplicaRemoved declines the assignment
+ *     surplus       ReplicaRemoved first; once the row is gone for ever the file goes to the trash
+ *     deleted       once the request cannot be rolled back the file is purged; then ReplicaRemoved
+ *     rent ended    the same, but the file goes to the trash
+ *     retiring      rent is collected, and the log moves the replicas (roles/duties/retire.h)
+ *     earned        RewardCollected, once per period (collect.c); a receipt is claimed as soon as it can be (ClaimSubmitted)
  *
- *     workload      run, if the node computes; ExecutionCommitted, then UsageProofSubmitted.  Otherwise
- * WorkloadFailed, so that another node gets it
+ *     workload      run, if the node computes; ExecutionCommitted, then UsageProofSubmitted.  Otherwise WorkloadFailed, so that
+ *                   another node gets it
  *
  *     challenged    its results are defended, and those of others watched (docs/rules/game.md)
  *

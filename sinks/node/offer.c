@@ -11,6 +11,7 @@
 #include "roles/book/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
+#include "roles/protocol.h"
 #include "roles/rules.h"
 #include "roles/work/queries.h"
 
@@ -51,7 +52,7 @@ static uint8_t slots_to_offer(const struct dsdn_node *n, const struct dsdn_state
 {
     const struct dsdn_node_options *o = &n->options;
     const struct dsdn_row_seller *seller = dsdn_seller_of(s, o->key->public_key);
-    if (!takes_workloads(n)) return 0;
+    if (!takes_workloads(n) || dsdn_protocol_is_outdated(dsdn_head(s)->version)) return 0;
     uint32_t most = slots_for_sale(o), taken = seller ? seller->sold : 0;
     struct dsdn_walk walk;
     dsdn_quotes_of_owner(&walk, s, o->key->public_key);
@@ -125,7 +126,7 @@ static bool sells_again(const struct dsdn_node *n, const struct dsdn_state *s, c
  * without a renewal is declined too, because its buyer could add one at the last moment. */
 static uint64_t price_to_ask(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_contract *k)
 {
-    if (!dsdn_state_rule(s, contracts_can_renew) || k->state != DSDN_CONTRACT_RUNNING || !dsdn_gas_to_spare(s, k->node)) return 0;
+    if (dsdn_protocol_is_outdated(dsdn_head(s)->version) || k->state != DSDN_CONTRACT_RUNNING || !dsdn_gas_to_spare(s, k->node)) return 0;
     uint64_t price = n->options.offer.price > k->price ? n->options.offer.price : k->price;
     if (!sells_again(n, s, k)) price = DSDN_BOOK_PRICE_MAX + 1;
     uint32_t renewal = dsdn_contract_renewal(s, k);
@@ -153,7 +154,6 @@ static void look_at_contracts(struct dsdn_node *n, const struct dsdn_state *s)
 void node_offer_look(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     struct offers *o = &n->offers;
-    if (!dsdn_state_v5(v->state)) return;
     const struct dsdn_row_seller *seller = dsdn_seller_of(v->state, n->options.key->public_key);
     o->sold = seller ? seller->sold : 0;
     o->cancels = o->posts = false;

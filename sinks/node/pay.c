@@ -1,25 +1,14 @@
 /* pay.c: what owners owe the node is collected in time, and claimed with the proof that the log asks for.
  *
- * Nothing of it is kept here.  A holding says when it was collected from last, a receipt whether it is paid: a node that was killed
+ * Nothing of it is kept here.  A pot says when it was collected last, a receipt whether it is paid: a node that was killed
  * at any moment does what is left.  What it says twice counts once, because both bundles have the nonce that comes next. */
 #include "sinks/node/private.h"
 
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
-#include "statemachine/clock.h"
 
 #include <stdlib.h>
-
-enum { DIRECT_FEES = 3 }; /* two bundles are posted, and of what they bring the node's operator gets 7 of 10 parts */
-enum {
-    DAY_MS = 86400000,
-    WEEK_MS = 7 * DAY_MS,
-    RECEIPT_BYTES = 1900, /* that one receipt adds to the log, from collection to claim */
-    FEE_BYTES = 16384,    /* that direct_fee pays for */
-    WORTH = 100,          /* a reward of so many times the price of its bytes does not wait for the week to end */
-    DRAW_MS = 600000      /* a retiring node waits so long at most for a receipt to be signed and drawn */
-};
 
 static struct claim *claim_of(struct dsdn_node *n, const uint8_t receipt[32])
 {
@@ -124,74 +113,13 @@ static void look_at_receipts(struct dsdn_node *n, const struct dsdn_node_view *v
     p->claim_cnt = kept;
 }
 
-/* In time means: twice at least before what the node earned goes back to the owner. */
-static uint64_t pause(const struct dsdn_node *n, const struct dsdn_state *s, bool large)
-{
-    uint64_t most = (uint64_t)DSDN_SETTING(s, claim_ms) / 2, wanted = n->options.collect_ms;
-    if (wanted == DSDN_NODE_ASKED) return wanted;
-    if (!wanted) wanted = (uint64_t)DSDN_SETTING(s, rent_look_ms);
-    /* Each receipt costs fees on the DA layer.  A network that looks at leases more often than daily keeps its own pace. */
-    if (!n->options.collect_ms && !large && wanted >= DAY_MS && wanted < WEEK_MS) wanted = WEEK_MS;
-    return wanted < most ? wanted : most;
-}
-
-static bool undrawn_receipt(const struct dsdn_node *n, const struct dsdn_state *s)
-{
-    struct dsdn_walk w;
-    dsdn_receipts_by_node(&w, s, n->options.key->public_key);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state < DSDN_RECEIPT_READY;)
-        if (dsdn_head(s)->time_ms - dsdn_receipt_at(s, row)->made_ms < DRAW_MS) return true;
-    return false;
-}
-
-static bool is_requested(const struct dsdn_node *n, const struct dsdn_row_holding *h)
-{
-    return h->paid_ms < n->pay.asked_ms || h->paid_ms < n->retirement.since_ms ||
-           (h->paid_ms < n->handover.asked_ms && dsdn_equal32(h->owner, n->handover.owner));
-}
-
-/* A release that is about to be reported would void a receipt that is made now. */
-static bool releasing(const struct dsdn_node *n)
-{
-    for (uint32_t i = 0; n->retirement.since_ms && i < n->task_cnt; i++)
-        if (n->tasks[i].aim == AIM_REPORT && n->tasks[i].step != STEP_OVER && !n->tasks[i].code) return true;
-    return false;
-}
-
-static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v)
-{
-    struct pay *p = &n->pay;
-    const struct dsdn_state *s = v->state;
-    const uint8_t *me = n->options.key->public_key;
-    uint64_t time_ms = dsdn_head(s)->time_ms, soonest_ms = pause(n, s, true), every_ms = pause(n, s, false), sum = 0, reward;
-    uint64_t large = (uint64_t)DSDN_SETTING(s, direct_fee) * RECEIPT_BYTES * WORTH / FEE_BYTES;
-    uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 0;
-    struct dsdn_walk w;
-    p->owner_cnt = 0;
-    dsdn_rent_holdings(&w, s, me);
-    for (uint32_t row; p->owner_cnt < OWNERS && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
-        const struct dsdn_row_holding *h = dsdn_holding_at(s, row);
-        uint64_t waited_ms = time_ms > h->paid_ms ? time_ms - h->paid_ms : 0;
-        bool due = is_requested(n, h) || waited_ms >= every_ms;
-        if ((!due && waited_ms < soonest_ms) || dsdn_rent_due(s, h->owner, me, time_ms, &reward)) continue;
-        if (!due && reward < large) continue;
-        memcpy(p->owners[p->owner_cnt++], h->owner, 32);
-        sum += reward;
-    }
-    if (sum < cost) p->owner_cnt = 0; /* it grows */
-}
-
 static void look_at_rent(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     struct pay *p = &n->pay;
     if (p->asked) p->asked_ms = dsdn_head(v->state)->time_ms + 1; /* only now: the node may have been behind when it was asked */
     p->asked = false;
-    p->pooled = dsdn_state_v3(v->state);
-    if (p->pooled)
-        p->owner_cnt = node_collect_events(n, v);
-    else
-        look_at_holdings(n, v);
-    if (!p->owner_cnt)
+    p->collection_cnt = node_collect_events(n, v);
+    if (!p->collection_cnt)
         p->ready_ms = UINT64_MAX;
     else if (p->ready_ms == UINT64_MAX)
         p->ready_ms = v->now_ms;
@@ -203,10 +131,6 @@ void node_pay_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool hea
     if (!dsdn_rent_known(v->state)) return;
     look_at_receipts(n, v, heard);
     if (!n->bundle) look_at_rent(n, v); /* what is under way may be in it */
-    n->pay.unsettled = n->retirement.since_ms && (n->pay.owner_cnt || undrawn_receipt(n, v->state));
-    if (!n->pay.owner_cnt || !releasing(n)) return;
-    n->pay.owner_cnt = 0;
-    n->pay.ready_ms = UINT64_MAX;
 }
 
 void dsdn_node_collect(struct dsdn_node *n)
@@ -282,12 +206,9 @@ uint64_t node_pay_since(const struct dsdn_node *n)
 
 uint32_t node_pay_put(struct dsdn_node *n, struct saying *s)
 {
-    uint32_t events = n->pay.owner_cnt;
-    for (uint32_t i = 0; i < n->pay.owner_cnt; i++)
-        if (n->pay.pooled)
-            node_put(s, dsdn_EVENT_reward_collected, &(struct dsdn_ev_reward_collected){n->options.key->public_key});
-        else
-            node_put(s, dsdn_EVENT_rent_collected, &(struct dsdn_ev_rent_collected){n->pay.owners[i]});
+    uint32_t events = n->pay.collection_cnt;
+    for (uint32_t i = 0; i < n->pay.collection_cnt; i++)
+        node_put(s, dsdn_EVENT_reward_collected, &(struct dsdn_ev_reward_collected){n->options.key->public_key});
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) {
         const struct claim *c = &n->pay.claims[i];
         const struct dsdn_node_job *proof = c->task.proof;
@@ -305,8 +226,8 @@ uint32_t node_pay_put(struct dsdn_node *n, struct saying *s)
 
 void node_pay_said(struct dsdn_node *n)
 {
-    n->counts.collected += n->pay.owner_cnt;
-    n->pay.owner_cnt = 0;
+    n->counts.collected += n->pay.collection_cnt;
+    n->pay.collection_cnt = 0;
     n->pay.ready_ms = UINT64_MAX;
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) {
         struct task *t = &n->pay.claims[i].task;

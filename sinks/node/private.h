@@ -13,7 +13,7 @@
 /* What is to come of a replica. */
 enum aim {
     AIM_PROVE,   /* have the bytes, show them */
-    AIM_REPORT,  /* the log has it as live, and the bytes are gone or the node retires: say so */
+    AIM_REPORT,  /* the log has it as live, and the bytes are gone: say so */
     AIM_RESTORE, /* the log would not hear it: get them back */
     AIM_PURGE,   /* its owner wants it gone */
     AIM_REMOVE,  /* surplus: say so, then AIM_TRASH */
@@ -31,7 +31,7 @@ enum step {
 };
 
 /* The reasons of ReplicaRemoved. */
-enum removal { REMOVED_DELETED, REMOVED_SURPLUS, REMOVED_FAILED, REMOVED_LEFT };
+enum removal { REMOVED_DELETED, REMOVED_SURPLUS, REMOVED_FAILED };
 
 enum have { HAVE_UNKNOWN, HAVE_YES, HAVE_NO };
 
@@ -44,7 +44,6 @@ struct task {
     bool rebuilds;  /* it is a piece that this node may decode from others ... */
     bool refutes;   /* ... and that gave other bytes: the event is PieceRebuildFailed */
     bool shared;    /* another replica of this node has the same content */
-    bool confirms;  /* protocol version 1: ReplicaHealed instead of a proof */
     bool unpaid;    /* it goes because the rent ran out, not by its owner's wish: to the trash */
     bool searched;  /* it is deleted, and the other chunks were searched for its content ... */
     bool elsewhere; /* ... and one has it: to the trash */
@@ -131,21 +130,14 @@ struct parked {
     uint32_t tries;
 };
 
-enum { CLAIMS = 64, OWNERS = 128 }; /* of a bundle */
-
-/* The log treats a replica that its node releases as lost: the node forfeits the replica's uncollected rent.  So a node releases
- * replicas only for this long after it has collected. */
-enum { FORFEIT_MS = 3600000 };
+enum { CLAIMS = 64, COLLECTIONS = 128 }; /* of a bundle */
 
 /* What owners owe (pay.c). */
 struct pay {
-    uint8_t owners[OWNERS][32]; /* to collect from */
-    uint32_t owner_cnt, claim_cnt;
-    bool pooled;       /* protocol 3.0.0: owner_cnt is a number of RewardCollected events, and owners is unused */
-    uint64_t ready_ms; /* owners wait since then */
+    uint32_t collection_cnt, claim_cnt;
+    uint64_t ready_ms; /* collections wait since then */
     bool asked;        /* to collect, since the last look */
-    uint64_t asked_ms; /* who was collected from before this time of the log is due */
-    bool unsettled;    /* rent is being collected: a replica that is released now would void its receipt */
+    uint64_t asked_ms; /* a pot that was collected before this time of the log is due */
     struct claim claims[CLAIMS];
     struct parked *parked; /* by rows `receipt` */
     uint32_t parked_cap;
@@ -182,14 +174,6 @@ struct bidding {
     struct bid bids[DSDN_NODE_COMPUTES_MAX + 1];
     uint32_t cnt;
     struct dsdn_node_bids seen;
-};
-
-/* What the newest look found about the node's retirement (retire.c). */
-struct retirement {
-    uint64_t not_after; /* the end of the certificate to submit; 0: none */
-    uint32_t tries;     /* such events that have not had their effect yet */
-    uint64_t since_ms;  /* of the log: the node is retiring, and has been given nothing since then; 0 otherwise */
-    uint32_t releases;  /* replicas that this look may still release */
 };
 
 /* What the newest look found about the node's pin (certificate.c). */
@@ -291,12 +275,9 @@ struct compute {
 
 /* Moving replicas to newer nodes (handover.c). */
 struct handover {
-    bool releases; /* protocol 3.0.0: by ReplicaReleased */
     uint8_t cursor[32]; /* the chunk that was examined last */
     uint64_t next_ms;   /* by the log's time */
     bool due;           /* that chunk is to be handed over */
-    uint8_t owner[32];  /* its owner, whose rent is due ... */
-    uint64_t asked_ms;  /* ... if it was collected before this time of the log; 0: the chunk does not wait for that */
     uint8_t requested[DSDN_NODE_RELEASES][32]; /* release.h */
     uint32_t requested_cnt;
 };
@@ -370,7 +351,6 @@ struct dsdn_node {
     struct subsidy subsidy;
     struct offers offers;
     struct bidding bidding;
-    struct retirement retirement;
     struct node_certificate certificate;
     struct compute compute;
     struct handover handover;
@@ -455,11 +435,6 @@ uint32_t node_offer_put(struct dsdn_node *n, struct saying *s);
 void node_bid_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 uint32_t node_bid_put(struct dsdn_node *n, struct saying *s);
 
-/* Retirement (retire.c), in the same way.  _releases: the node's live replica of this chunk is to be released now. */
-void node_retire_look(struct dsdn_node *n, const struct dsdn_node_view *v);
-bool node_retire_releases(struct dsdn_node *n, const struct dsdn_state *s, uint32_t chunk);
-uint32_t node_retire_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *s);
-
 /* Workloads (compute.c), in the same way. */
 void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
 bool node_compute_next(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out);
@@ -489,7 +464,7 @@ struct lost_file *node_lost_file(const struct dsdn_node *n, const uint8_t conten
 /* The number of RewardCollected events that the node should send now (collect.c). */
 uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_view *v);
 
-/* Handovers (handover.c), like heartbeats.  _look comes after node_pay_look. */
+/* Handovers (handover.c), like heartbeats. */
 void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 uint32_t node_handover_put(struct dsdn_node *n, struct saying *s);
 
@@ -548,7 +523,6 @@ bool node_affords(const struct dsdn_node *n, const struct task *t, const struct 
 
 /* ---- certificate.c ---- */
 
-/* After node_retire_look. */
 void node_certificate_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 /* Whether its event is worth a bundle of its own. */
 bool node_certificate_presses(const struct dsdn_node *n);

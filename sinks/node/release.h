@@ -1,4 +1,4 @@
-/* release.h: replicas that the node gives up at its operator's request.  Needs protocol 3.0.0. */
+/* release.h: replicas that the node gives up at its operator's request.  Not for an outdated network. */
 #ifndef DSDN_SINKS_NODE_RELEASE_H
 #define DSDN_SINKS_NODE_RELEASE_H
 

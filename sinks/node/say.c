@@ -80,7 +80,7 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
         return true;
     }
     forget(n); /* too late for it */
-    n->squeezed = n->expired && !n->options.direct && dsdn_state_v3(v->state);
+    n->squeezed = n->expired && !n->options.direct;
     n->expired += n->expired < DOUBLINGS;
     n->evidence.said = false;
     for (uint32_t i = 0; i < n->task_cnt; i++)
@@ -145,10 +145,6 @@ static void put_proof(struct saying *s, const struct task *t)
 {
     const struct dsdn_node_job *proof = t->proof;
     const uint8_t *me = s->n->options.key->public_key;
-    if (t->confirms) {
-        node_put(s, dsdn_EVENT_replica_healed, &(struct dsdn_ev_replica_healed){t->chunk, me});
-        return;
-    }
     struct dsdn_ev_replica_added e = {.chunk = t->chunk,
                                       .node = me,
                                       .leaf_root = t->leaf_root,
@@ -224,7 +220,7 @@ static bool has_last_proof(const struct dsdn_node *n)
 static uint32_t events_max(const struct dsdn_node *n, const struct dsdn_state *s, uint64_t time_ms, bool left_out)
 {
     if (n->squeezed || has_move(n)) return STEP_EVENTS;
-    if (!left_out || n->options.direct || !dsdn_state_v3(s) || n->free_ms <= time_ms) return EVENTS_MAX;
+    if (!left_out || n->options.direct || n->free_ms <= time_ms) return EVENTS_MAX;
     uint64_t step_ms = (uint64_t)DSDN_SETTING(s, direct_free_ms);
     uint64_t used = step_ms ? (n->free_ms - time_ms + step_ms - 1) / step_ms : 0;
     uint32_t events = STEP_EVENTS * (used < FREE_STEPS ? FREE_STEPS - (uint32_t)used : 1);
@@ -258,7 +254,6 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     dsdn_batch_builder_reset(n->builder);
     s.rc = dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, me, n->nonce, n->valid_until, NULL);
     events += node_beat_put(n, v, &s);
-    events += node_retire_put(n, v, &s);
     events += node_certificate_put(n, v, &s);
     if (n->evidence.there) {
         struct dsdn_ev_slash_evidence_submitted e = {n->evidence.target, DATA_CORRUPTION,
@@ -298,7 +293,7 @@ static uint64_t gathered(const struct dsdn_node *n)
     if (n->handover.due || n->handover.requested_cnt || n->subsidy.due || node_certificate_presses(n)) return 0;
     if (node_offer_presses(n) || n->bidding.cnt || n->give_up.event_cnt) return 0;
     bool more = false;
-    if (n->beats.due || n->evidence.there || n->retirement.not_after || n->ready >= EVENTS_MAX) return 0;
+    if (n->beats.due || n->evidence.there || n->ready >= EVENTS_MAX) return 0;
     for (uint32_t i = 0; i < n->task_cnt && n->ready; i++) {
         const struct task *t = &n->tasks[i];
         if (t->step == STEP_READY && t->ready_ms < first) first = t->ready_ms;

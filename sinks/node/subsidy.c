@@ -4,14 +4,13 @@
 #include "sinks/node/private.h"
 
 #include "roles/dsdn.h"
-#include "statemachine/clock.h"
 
 void node_subsidy_look(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     const struct dsdn_state *s = v->state;
     struct subsidy *subsidy = &n->subsidy;
     subsidy->due = subsidy->needs_receipt = false;
-    if (!dsdn_state_v4(s) || n->bundle) return; /* the bundle may contain the claim */
+    if (n->bundle) return; /* the bundle may contain the claim */
     dsdn_outcome outcome = dsdn_subsidy_claim(s, n->options.key->public_key, dsdn_head(s)->time_ms, &subsidy->claim);
     /* A claim of 0 is submitted too: it is how the network learns that nodes earn enough. */
     if (n->options.direct && subsidy->claim.units <= dsdn_whole(DSDN_SETTING(s, direct_fee))) return;

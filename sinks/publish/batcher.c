@@ -85,7 +85,5 @@ int dsdn_batcher_build(const struct dsdn_batcher_limits *limits, struct dsdn_poo
     if (selection->backlog) authority = NULL;
     if (authority && dsdn_batch_builder_size(builder) + dsdn_authority_bytes(authority) <= most)
         rc = dsdn_authority_say(authority, builder, error);
-    if (rc) return rc;
-    rc = dsdn_pool_fill_batch(pool, e, &batch, builder, filled, error);
-    return rc || !authority ? rc : dsdn_authority_conclude(authority, s, time_ms, builder, error);
+    return rc ? rc : dsdn_pool_fill_batch(pool, e, &batch, builder, filled, error);
 }

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/chain/queries.h"
+#include "roles/protocol.h"
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/clock.h"
 #include "statemachine/engine/pause.h"
@@ -224,7 +225,10 @@ enum dsdn_pool_answer pool_decode(struct dsdn_pool *pool, const struct dsdn_engi
                           batch.len, error);
     if (rc) return rc == DSDN_E_NO_MEMORY ? DSDN_POOL_UNAVAILABLE : DSDN_POOL_MALFORMED;
     const struct dsdn_prepared *p = &pool->prepared;
-    if (p->unknown_type || p->since > dsdn_head(dsdn_engine_state(e))->version) {
+    const uint64_t version = dsdn_head(dsdn_engine_state(e))->version;
+    for (uint32_t i = 0; pool->options.limits_outdated && !p->unknown_type && i < p->op_cnt; i++)
+        if (dsdn_protocol_require_event(version, p->ops[i].event, error)) return DSDN_POOL_TYPE_DISABLED;
+    if (p->unknown_type || p->since > version) {
         dsdn_fail(error, DSDN_E_TYPE_DISABLED,
                   "the transaction contains an event type or version that is not enabled");
         return DSDN_POOL_TYPE_DISABLED;

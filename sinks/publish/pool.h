@@ -96,6 +96,7 @@ struct dsdn_pool_options {
     uint32_t bundles_max, author_bundles_max; /* 0: the bounds above */
     size_t bytes_max, author_bytes_max;
     uint32_t author_rate_kib; /* a second; 0: DSDN_POOL_VOLUME_KIB */
+    bool limits_outdated;     /* refuses what an outdated storage network does not take (roles/protocol.h) */
     /* Called once for each accepted bundle, under protocol 3.0.0.  It must not call the pool.  May be NULL. */
     void (*ended)(void *self, const struct dsdn_pool_end *end);
     void *self;

@@ -13,9 +13,8 @@ int seats_check(const struct dsdn_state *s, const struct configuration *before,
     const struct dsdn_stake_prices old = dsdn_stake_prices(s, before->values),
                                    new = dsdn_stake_prices(s, after->values);
     if (!new.is_cheap || new.least[new.cheapest] >= old.least[old.cheapest]) return DSDN_OK;
-    /* Before 7.0.0 such changes were accepted.  And nobody can delegate before there are validators. */
-    bool only_warns =
-        after->protocol < DSDN_PROTOCOL(7, 0, 0) || !s->tables[dsdn_sys_TABLE_validator].live_cnt;
+    /* Nobody can delegate before there are validators. */
+    bool only_warns = !s->tables[dsdn_sys_TABLE_validator].live_cnt;
     return dsdn_fail(
         error, only_warns ? DSDN_E_INCOMPLETE : DSDN_E_USAGE,
         "this change is unsafe: a stake of %" PRIu64 " tokens, under 2 %% of the supply, could then %s. "

@@ -12,8 +12,7 @@ struct choice {
 const struct dsdn_row_renewal *service_renewal(const struct dsdn_state *s, const uint8_t order[32],
                                                uint32_t place)
 {
-    uint32_t row =
-        dsdn_state_rule(s, contracts_can_renew) ? dsdn_renewal_row(s, order, (uint8_t)place) : DSDN_NO_ROW;
+    uint32_t row = dsdn_renewal_row(s, order, (uint8_t)place);
     return row == DSDN_NO_ROW ? NULL : dsdn_renewal_at(s, row);
 }
 

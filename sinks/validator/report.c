@@ -20,7 +20,7 @@ static uint64_t least(uint64_t a, uint64_t b)
 
 bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t block_ms, struct dsdn_report_due *due)
 {
-    uint64_t length = dsdn_state_v4(s) ? dsdn_whole(DSDN_SETTING(s, duty_ms)) : 0;
+    uint64_t length = dsdn_whole(DSDN_SETTING(s, duty_ms));
     if (!length || !dsdn_validator_active(s, validator)) return false;
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);
     uint64_t reading = dsdn_clock_at(s, block_ms > dsdn_head(s)->time_ms ? block_ms : dsdn_head(s)->time_ms);

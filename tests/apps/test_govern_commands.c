@@ -377,7 +377,7 @@ static void before_protocol_4_only_the_founders_decide(void **unused)
     (void)unused;
     open_network(3, 1, DSDN_MODE_BOOTSTRAP);
     fails(USAGE, "has no proposals", propose("parameter row_fee 7"));
-    fails(USAGE, "does not have this event", decide(CAROL, "pause tariff 1h"));
+    fails(USAGE, "must upgrade to 7.0.0", decide(CAROL, "pause tariff 1h"));
     succeeds(decide(CAROL, "parameter row_fee 7"));
 }
 

@@ -1,6 +1,7 @@
 #!/bin/bash
-# A network that the programs of protocol 2.0.0 wrote moves to 7.0.0: no balance or stake changes, every file can be read, and
-# new files can be stored.  tests/released/network-2.0.0.tar.gz has its devnet, coordinator, three nodes and a user, with test keys.
+# A network that the programs of protocol 2.0.0 wrote serves its files, takes rent and refuses an upload.  It then moves to 7.0.0:
+# no balance or stake changes, every file can be read, and new files can be stored.
+#  tests/released/network-2.0.0.tar.gz has its devnet, coordinator, three nodes and a user, with test keys.
 # It also runs the commands of "Install a new release" in docs/guide/upgrade.md.
 # usage: test_released_upgrade.sh DIRECTORY with the programs and stored_network.so
 set -u
@@ -31,28 +32,63 @@ ready() { stored curl -sf -m "$patience" -o answer "$1/ready"; }
 table() { dsdn-replay query coordinator/log --genesis genesis.json --require authorised --table "$1" --format json --quiet; }
 upgraded() { table head 2>err | grep -q '"version": *"\?30064771072'; }
 
-{ table account && table stake; } >before 2>err || fail "the stored log: $(cat err)"
-[ "$(grep -c '"balance"\|"amount"' before)" -ge 5 ] || fail "too few accounts and stakes: $(cat before)"
-
 cp -r coordinator/log copy
 commands=$(block guide/upgrade "Install a new release" bash)
 ends 0 typed "${commands/ DIR/ copy}"
 says "declared roots"
 
-# The nodes start afterwards, because their claims would change balances.
+start_coordinator() { # OPTION...
+    launch coordinator dsdn-coordinator --genesis genesis.json --key authority.key --data coordinator --da "celestia:$da" \
+        --listen 127.0.0.1:23101 --poll 50 --delay 50 --idle 500 "$@"
+}
+start_nodes() {
+    for n in 1 2 3; do
+        launch node-$n dsdn-node run --data node-$n --da $da --coordinator $coordinator --poll 50 \
+            --listen 127.0.0.1:2311$n --http 127.0.0.1:2312$n
+    done
+    for n in 1 2 3; do await ready http://127.0.0.1:2312$n || fail "node $n: $(tail -3 node-$n.err)"; done
+}
+stop_all_but_devnet() {
+    kill "${pids[@]:1}"
+    wait "${pids[@]:1}"
+    pids=("${pids[0]}")
+}
+read_old_files() { # FOLDER
+    mkdir "$1"
+    while read -r name _ sum; do
+        ends 0 stored dsdn get --home user --timeout "$patience" "$name" -o "$1/$name"
+        sha256sum --quiet -c <<<"$sum  $1/$name" || fail "$name has other bytes"
+    done <files.tsv
+}
+
 launch devnet dsdn-devnet --listen 127.0.0.1:23100 --home devnet --blocks every=200 --skip-auth
 wait_line devnet.out
-launch coordinator dsdn-coordinator --genesis genesis.json --key authority.key --data coordinator --da "celestia:$da" \
-    --listen 127.0.0.1:23101 --poll 50 --delay 50 --idle 500 --upgrade
+start_coordinator
+start_nodes
+read_old_files outdated
+ends 0 stored dsdn rent pay 1 --home user --yes
+refusal="this network runs protocol 2.0.0, and must upgrade to 7.0.0 or later first"
+ends 1 stored dsdn upload --home user files.tsv
+says "$refusal" err
+# A program that does not ask first gets the same from the coordinator.
+ends 0 dsdn-coordinator sample --genesis genesis.json --events 2 --per-bundle 2 -o bundle
+stored curl -s -m "$patience" -o answer --data-binary @bundle $coordinator/bundles
+says "$refusal" answer
+stop_all_but_devnet
+
+# The nodes start after the upgrade, because their claims would change balances.  So would the pool's last transactions.
+start_coordinator
+await ready $coordinator || fail "the coordinator: $(tail -3 coordinator.err)"
+pool_is_empty() { stored curl -sf -m "$patience" "$coordinator/metrics" | grep -qx 'dsdn_pool_bundles 0'; }
+await pool_is_empty || fail "the pool does not empty"
+stop_all_but_devnet
+{ table account && table stake; } >before 2>err || fail "the stored log: $(cat err)"
+[ "$(grep -c '"balance"\|"amount"' before)" -ge 5 ] || fail "too few accounts and stakes: $(cat before)"
+start_coordinator --upgrade
 await upgraded || { fail "7.0.0 is not activated: $(tail -3 coordinator.err)"; exit 1; }
 { table account && table stake; } >after 2>err
 diff before after || fail "the upgrade changed balances or stakes"
-
-for n in 1 2 3; do
-    launch node-$n dsdn-node run --data node-$n --da $da --coordinator $coordinator --poll 50 \
-        --listen 127.0.0.1:2311$n --http 127.0.0.1:2312$n
-done
-for n in 1 2 3; do await ready http://127.0.0.1:2312$n || fail "node $n: $(tail -3 node-$n.err)"; done
+start_nodes
 
 # The test has restarted the programs itself, so systemctl only notes what it is asked.
 systemctl() { echo "$*" >>asked; }
@@ -71,10 +107,7 @@ says "INCOMPLETE: 1 validator is not known to be ready" err # it is not started
 diff asked <(printf '%s\n' daemon-reload "restart $service") || fail "the chapter does not restart the service"
 not_run systemctl
 
-while read -r name _ sum; do
-    ends 0 stored dsdn get --home user --timeout "$patience" "$name" -o "$name"
-    sha256sum --quiet -c <<<"$sum  $name" || fail "$name has other bytes"
-done <files.tsv
+read_old_files upgraded
 ends 0 stored dsdn upload --home user files.tsv
 ends 0 stored dsdn get --home user --timeout "$patience" files.tsv -o again
 cmp files.tsv again || fail "a file that was stored after the upgrade"

@@ -4,6 +4,7 @@
 #ifndef DSDN_TESTS_ROLES_REPAIR_RIG_H
 #define DSDN_TESTS_ROLES_REPAIR_RIG_H
 
+#include "roles/protocol.h"
 #include "tests/support/roles_util.h"
 
 #include "roles/authority/authority.h"
@@ -171,11 +172,7 @@ static inline void do_duties(int node)
     }
     if (!net.rebalances || net.w->time_ms % dsdn_handover_period(s)) return;
     if (dsdn_handover_next(s, net.w->time_ms, me, h->cursor) == DSDN_NO_ROW) return;
-    if (dsdn_state_v3(s))
-        ahead(net.w, &net.w->node[node], dsdn_EVENT_replica_released, &(struct dsdn_ev_replica_released){h->cursor, id_of(node)});
-    else
-        ahead(net.w, &net.w->node[node], dsdn_EVENT_replica_missing_reported,
-              &(struct dsdn_ev_replica_missing_reported){h->cursor, id_of(node), DSDN_HANDOVER_MARK});
+    ahead(net.w, &net.w->node[node], dsdn_EVENT_replica_released, &(struct dsdn_ev_replica_released){h->cursor, id_of(node)});
 }
 
 /* Probes every second.  Every five seconds the nodes get a batch, and then the member whose turn it is. */
@@ -190,7 +187,6 @@ static inline void run(uint64_t ms)
         struct dsdn_authority *a = net.authority[w->time_ms / (5 * SECOND) % (uint64_t)net.members];
         for (int node = 0; node < net.nodes; node++)
             if (!net.hosts[node].off && !net.hosts[node].stalled) do_duties(node);
-        must(dsdn_authority_conclude(a, state(w), w->time_ms, w->builder, &error));
         if (w->ahead || w->time_ms % MINUTE == 0) apply_all_accepted();
         must(dsdn_authority_look(a, state(w), w->time_ms, &events, &error));
         probe_all(0); /* those that it has asked for */
@@ -246,13 +242,14 @@ static inline void expect_whole(void)
 
 static inline void network_with(struct world_options options, int nodes, uint8_t rf, int members)
 {
+    if (!options.version) options.version = DSDN_PROTOCOL_NEWEST >> 32;
     net = (struct net){.w = world_with(options), .members = members, .rf = rf};
     net.w->time_ms = 1000 * MINUTE;
     struct dsdn_ev_object_declared o = object_event(net.w, rf);
     o.chunk_count = CHUNKS;
     start_coordinators();
     join(nodes);
-    if (options.version >= 3) run(2 * MINUTE); /* ring_wait_ms */
+    run(2 * MINUTE); /* ring_wait_ms */
     expect_result(play(net.w, &net.w->owner[0], dsdn_EVENT_object_declared, &o), OK);
     declare_chunks(STORED);
     run(MINUTE);
@@ -263,7 +260,7 @@ static inline void network_with(struct world_options options, int nodes, uint8_t
 
 static inline void network(int nodes, uint8_t rf, int members)
 {
-    network_with((struct world_options){.version = 2}, nodes, rf, members);
+    network_with((struct world_options){0}, nodes, rf, members);
 }
 
 static inline int end_network(void **unused)

@@ -6,8 +6,8 @@
 #include "roles/authority/liveness.h"
 #include "roles/book/queries.h"
 #include "roles/committee/rotation.h"
-#include "roles/duties/handover.h"
 #include "roles/duties/retire.h"
+#include "roles/protocol.h"
 #include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 #include "roles/registry/effects.h"
@@ -78,6 +78,7 @@ static const char *look_with(struct dsdn_authority_options options)
 static int begin(void **unused)
 {
     rig_begin(unused);
+    rig_head()->version = DSDN_PROTOCOL_NEWEST;
     liveness = (struct dsdn_liveness){.random = 0};
     rig_head()->batch_hash[0] = 1;
     setting("rotation", 0);
@@ -255,29 +256,6 @@ static void a_rebuild_counts_with_all_the_pieces_that_it_fetches(void **unused)
     }
 }
 
-static void before_protocol_3_the_oldest_of_five_suspects_is_removed(void **unused)
-{
-    (void)unused;
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    file('C', 1, "K");
-    for (uint8_t id = 1; id <= 5; id++) {
-        SAYS("", DEFAULTS);
-        rig_node(id, id);
-        rig_replica('C', id, DSDN_REPLICA_SUSPECT)->state_ordinal = id ^ 3u;
-    }
-    SAYS("xC", .events_max = 2);
-    assert_true(events.last[32] == 3 && events.last[64] == 1);
-    SAYS("", .events_max = 1);
-    EDIT(object, 'C')->rf = 2;
-    SAYS("hC", DEFAULTS);
-    EDIT(object, 'C')->rf = 1;
-    EDIT(chunk, 'C')->deleted = 1;
-    SAYS("", DEFAULTS);
-    EDIT(chunk, 'C')->deleted = 0;
-    rig_head()->version = DSDN_PROTOCOL(3, 0, 0);
-    SAYS("", DEFAULTS);
-}
-
 static void the_suspect_of_a_retiring_node_is_removed_after_the_repair(void **unused)
 {
     (void)unused;
@@ -314,7 +292,7 @@ static void paid_work_leaves_a_part_of_each_batch_to_repairs(void **unused)
     file('G', 2, "K");
     SAYS("sA sC fA fB fC xB xC hG", .events_max = 9, .sign = sign_unless_b);
     rig_head()->feature_level = 1;
-    rig_head()->version = DSDN_PROTOCOL(7, 0, 0);
+    rig_head()->version = DSDN_PROTOCOL_NEWEST;
     EDIT(node, 'O')->status = DSDN_NODE_PENDING;
     SAYS("hG", .sign = sign_unless_b, .admit = true, .upgrade = true);
 }
@@ -486,108 +464,6 @@ static void a_ceremony_starts_when_the_epoch_ends_and_forms_one_committee(void *
     }
 }
 
-/* ---- handovers under protocol 2.0.0 ---- */
-
-static void watch_nodes(void)
-{
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    succeeds(dsdn_liveness_step(&liveness, rig.s, (struct dsdn_liveness_clock){.ticks_ms = 1}, &rig.error));
-    for (uint32_t i = 0; i < liveness.cnt; i++) liveness.nodes[i].passes = 1;
-    look_with((struct dsdn_authority_options){.liveness = &liveness});
-}
-
-/* Concludes a batch that has `room` bytes left for events.  Each handover is three letters: author, chunk and
- * node.  With "!" it reports a real loss. */
-static const char *conclude(const char *handovers, uint64_t time_ms, int64_t room)
-{
-    struct dsdn_batch_builder *b = dsdn_batch_builder_new();
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_replica_missing_reported];
-    struct dsdn_sign_key key;
-    dsdn_sign_key_from_seed(&key, KEY_OF(1));
-    for (const uint8_t *h = (const uint8_t *)handovers; *h; h += h[3] ? 4 : 3) {
-        const struct dsdn_ev_replica_missing_reported e = {KEY_OF(h[1]), KEY_OF(h[2]),
-                                                           h[3] == '!' ? T(0) : DSDN_HANDOVER_MARK};
-        uint8_t payload[128];
-        uint32_t len;
-        memset(key.public_key, h[0], 32); /* signatures are not checked here */
-        succeeds(dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, NULL));
-        succeeds(dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, key.public_key, 1, 0, NULL));
-        succeeds(dsdn_batch_builder_event(b, desc->type, 1, payload, len, NULL));
-        succeeds(dsdn_batch_builder_end(b, KEY_OF(0), &key, NULL));
-    }
-    size_t size = dsdn_batch_builder_size(b);
-    setting("batch_max", (int64_t)(size + DSDN_BATCH_FIXED_LEN + DSDN_BUNDLE_LEN) + room);
-    memset(&events, 0, sizeof events);
-    succeeds(dsdn_authority_conclude(authority, rig.s, time_ms, b, NULL));
-    assert_int_equal(dsdn_batch_builder_size(b) > size, events.text[0] != 0);
-    dsdn_batch_builder_free(b);
-    return events.text;
-}
-
-static void only_a_sound_holder_hands_over_and_only_while_the_batch_has_room(void **unused)
-{
-    static const struct {
-        const char *handovers;
-        int64_t room;
-        const char *answers;
-    } cases[] = {
-        {"KAK LBL", 512, "vA vB"}, {"KAK LBL", 511, "vA"}, {"KAK", 255, ""},
-        {"KAK", -1, ""},           {"LAK", 512, ""}, /* of another node */
-        {"KZK ZAZ KBK", 512, ""},                    /* no such chunk, node or replica */
-        {"LAL", 512, ""},                            /* suspect */
-        {"KCK", 512, ""},                            /* deleted */
-        {"MDM NDN ODO", 512, ""},                    /* doubted, failing, not watched */
-    };
-    (void)unused;
-    file('A', 1, "K");
-    rig_replica('A', 'L', DSDN_REPLICA_SUSPECT);
-    file('B', 1, "L");
-    file('C', 1, "K")->deleted = 1;
-    file('D', 3, "MNO");
-    watch_nodes();
-    liveness.nodes[M].doubt_cnt = 1;
-    liveness.nodes[N].passes = 0;
-    liveness.nodes[O].watched = false;
-    for (size_t i = 0; i < COUNT_OF(cases); i++) {
-        liveness.nodes[K].vouched_ms = liveness.nodes[L].vouched_ms = 0;
-        assert_string_equal(conclude(cases[i].handovers, T(0), cases[i].room), cases[i].answers);
-    }
-    assert_string_equal(conclude("KAK!", T(0), 512), "");
-    rig_replica('B', 'L', DSDN_REPLICA_LIVE)->deadline_ms = T(9);
-    assert_string_equal(conclude("LBL", T(0), 512), "");
-    rig_head()->version = DSDN_PROTOCOL(3, 0, 0);
-    assert_string_equal(conclude("KAK", T(0), 512), "");
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    assert_string_equal(conclude("KAK", T(0), 512), "vA");
-    assert_string_equal(conclude("KAK", T(0) + 8 * liveness.grace_ms - 1, 512), "");
-    assert_string_equal(conclude("KAK", T(0) + 8 * liveness.grace_ms, 512), "vA");
-}
-
-static void a_node_moves_one_replica_in_a_batch(void **unused)
-{
-    uint8_t movable[2] = {0};
-    uint32_t cnt = 0;
-    char handovers[8], answers[8];
-    (void)unused;
-    watch_nodes();
-    EDIT(node, 'K')->used_bytes = MIB;
-    for (uint8_t id = 'a'; id <= 'z' && cnt < 2; id++) {
-        file(id, 1, "K");
-        if (dsdn_handover_target(rig.s, T(0), id - 'a', K) != DSDN_NO_ROW) movable[cnt++] = id;
-    }
-    assert_int_equal(cnt, 2);
-    (void)snprintf(handovers, sizeof handovers, "K%cK K%cK", movable[0], movable[1]);
-    (void)snprintf(answers, sizeof answers, "a%c v%c", movable[0], movable[0]);
-    liveness.nodes[K].vouched_ms = T(0); /* that limits only handovers which move nothing */
-    assert_string_equal(conclude(handovers, T(0), 512), answers);
-    assert_memory_equal(events.assignment + 64, "\4zone", 5);
-    assert_int_equal(dsdn_load64(events.assignment + 69), T(1200));
-    file('A', 2, "L");
-    (void)snprintf(handovers, sizeof handovers, "LAL K%cK", movable[0]);
-    assert_non_null(strstr(conclude(handovers, T(0), 512), answers));
-    assert_int_equal(dsdn_handover_next(rig.s, T(0), K, (uint8_t[32]){movable[0]}), movable[0] - 'a');
-}
-
 /* ---- sources and stripes ---- */
 
 static void probe_all(void)
@@ -622,12 +498,8 @@ static void a_suspect_replica_is_the_last_source(void **unused)
     SAYS("aA aB", .liveness = &liveness);
     rig_replica('A', 'K', DSDN_REPLICA_ASSIGNED);
     SAYS("aB", .liveness = &liveness);
-    uint32_t zone = PUT(zone, .name = DSDN_ZONE_RETIRING);
-    EDIT(node, 'O')->zone = zone, EDIT(node, 'O')->retiring = 1;
     SAYS("", DEFAULTS);
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    SAYS("aB", DEFAULTS);
-    EDIT(node, 'N')->status = DSDN_NODE_CLOSED, EDIT(node, 'N')->status_ms = T(0);
+    EDIT(node, 'N')->status = DSDN_NODE_CLOSED, EDIT(node, 'N')->status_ms = T(0), EDIT(node, 'N')->unplaced = 1;
     file('D', 1, "")->open_ms = 0; /* only N may still have it */
     SAYS("aB aD", DEFAULTS);
 }
@@ -754,7 +626,6 @@ int main(void)
         TEST(no_repair_is_assigned_that_the_reducer_would_refuse),
         TEST(an_upload_waits_for_probes_and_skips_only_an_equal_node),
         TEST(a_rebuild_counts_with_all_the_pieces_that_it_fetches),
-        TEST(before_protocol_3_the_oldest_of_five_suspects_is_removed),
         TEST(the_suspect_of_a_retiring_node_is_removed_after_the_repair),
         TEST(paid_work_leaves_a_part_of_each_batch_to_repairs),
         TEST(a_look_releases_four_copies_unless_sixteen_moves_wait),
@@ -768,8 +639,6 @@ int main(void)
         TEST(a_contract_gets_one_workload_for_each_free_slot),
         TEST(redundant_work_waits_for_its_busiest_node_for_half_of_its_time),
         TEST(a_ceremony_starts_when_the_epoch_ends_and_forms_one_committee),
-        TEST(only_a_sound_holder_hands_over_and_only_while_the_batch_has_room),
-        TEST(a_node_moves_one_replica_in_a_batch),
         TEST(copies_wait_for_a_probe_but_a_last_assignment_does_not),
         TEST(a_suspect_replica_is_the_last_source),
         TEST(the_pieces_of_one_look_get_different_nodes),

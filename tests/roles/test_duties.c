@@ -9,6 +9,7 @@
 #include "roles/duties/game.h"
 #include "roles/duties/handover.h"
 #include "roles/duties/retire.h"
+#include "roles/protocol.h"
 #include "roles/receipts/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/storage/placement.h"
@@ -21,6 +22,7 @@ enum { K, L, M, N }; /* rows */
 static int begin(void **unused)
 {
     rig_begin(unused);
+    rig_head()->version = DSDN_PROTOCOL_NEWEST;
     for (uint8_t id = 'K'; id <= 'N'; id++) rig_node(id, id + 32);
     dsdn_node_ring(rig.s, M);
     dsdn_state_settle(rig.s);
@@ -45,7 +47,7 @@ static const char *duties_of(uint32_t node)
 
 /* ---- replicas ---- */
 
-static void duties_under_version_3(void **unused)
+static void duties_follow_from_the_replica_and_its_node(void **unused)
 {
     static const struct {
         uint8_t state, status, others, seniority, leaving;
@@ -89,61 +91,9 @@ static void a_last_replica_is_not_proved_without_a_reserve(void **unused)
     assert_string_equal(duties_of(K), "hold node_inactive");
 }
 
-static void retire_by_zone(uint32_t node)
-{
-    uint32_t zone = PUT(zone, .name = DSDN_ZONE_RETIRING);
-    dsdn_node_edit_indexed(rig.s, node)->zone = zone;
-    dsdn_state_settle(rig.s);
-}
-
-static void a_released_replica_is_held_for_an_hour_while_it_can_move(void **unused)
-{
-    (void)unused;
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    retire_by_zone(K);
-    rig_replica('C', 'K', DSDN_REPLICA_SUSPECT)->since_ms = T(-3600);
-    assert_string_equal(duties_of(K), "hold suspect, prove suspect");
-    rig_replica('C', 'K', DSDN_REPLICA_SUSPECT)->since_ms = T(-3600) + 1;
-    assert_string_equal(duties_of(K), "hold moving");
-    rig_replica('C', 'M', DSDN_REPLICA_ASSIGNED);
-    assert_string_equal(duties_of(K), "hold moving");
-    rig_replica('C', 'M', DSDN_REPLICA_LIVE); /* no target is left */
-    assert_string_equal(duties_of(K), "hold suspect, prove suspect");
-    retire_by_zone(L);
-    rig_replica('C', 'L', DSDN_REPLICA_LIVE);
-    assert_string_equal(duties_of(K), "drop surplus");
-    rig_replica('C', 'K', DSDN_REPLICA_LIVE);
-    assert_false(dsdn_retire_released(rig.s, 0, K));
-    for (uint32_t node = K; node <= M; node++) assert_string_equal(duties_of(node), "hold live");
-    rig_replica('C', 'N', DSDN_REPLICA_LIVE);
-    for (uint32_t node = K; node <= N; node++)
-        assert_string_equal(duties_of(node), node < M ? "drop surplus" : "hold live");
-    EDIT(node, 'K')->status = DSDN_NODE_CLOSED;
-    assert_false(dsdn_retiring(rig.s, K));
-}
-
 static uint64_t distance(uint8_t chunk, uint32_t node)
 {
     return dsdn_ring_distance(dsdn_placement_place(KEY_OF(chunk)), dsdn_node_at(rig.s, node));
-}
-
-static void the_oldest_of_several_replicas_is_never_surplus(void **unused)
-{
-    uint32_t farthest = K, nodes[DSDN_HOLDER_MAX], kept;
-    (void)unused;
-    for (uint32_t node = L; node <= M; node++)
-        if (distance('C', node) > distance('C', farthest)) farthest = node;
-    for (uint8_t node = 0; node < 3; node++)
-        rig_replica('C', 'K' + node, DSDN_REPLICA_LIVE)->state_ordinal = node == farthest ? 1 : 2;
-    for (uint8_t major = 1; major <= 2; major++)
-        for (uint8_t rf = 1; rf <= 2; rf++) {
-            rig_head()->version = DSDN_PROTOCOL(major, 0, 0);
-            EDIT(object, 'F')->rf = rf;
-            assert_int_equal(dsdn_follow_surplus(rig.s, 0, nodes, &kept), 3 - rf);
-            assert_int_equal(kept, rf);
-            assert_int_equal(nodes[0] != farthest && nodes[2 - rf] != farthest, major == 2 && rf == 2);
-            assert_int_equal(dsdn_follow_displaced(rig.s, 0, N), DSDN_NO_ROW);
-        }
 }
 
 static void at_most_16_departed_nodes_are_tried_with_the_nearest_first(void **unused)
@@ -216,36 +166,6 @@ static void only_an_idle_second_copy_of_an_operator_moves_to_an_emptier_node(voi
     STAYS_IF(EDIT(node, 'L')->operator[0], 'l');
     rig_replica('C', 'N', DSDN_REPLICA_ASSIGNED);
     assert_false(moves(0, L));
-}
-
-static void under_version_2_a_replica_moves_to_a_nearer_node_of_no_other_holder(void **unused)
-{
-    static const struct {
-        uint8_t major, from, to; /* operators; that of the oldest replica is k */
-        bool allowed;
-    } cases[] = {{2, 'l', 'm', true},
-                 {2, 'l', 'l', true},
-                 {2, 'k', 'k', true},
-                 {2, 'l', 'k', false},
-                 {1, 'l', 'm', false}};
-    uint32_t nearer_cnt = 0;
-    (void)unused;
-    EDIT(node, 'K')->used_bytes = EDIT(node, 'L')->used_bytes = 2000;
-    for (uint8_t id = 1; id <= 40; id++) {
-        uint32_t chunk = rig_chunk(id, 'F', id);
-        bool nearer = distance(id, M) < distance(id, L);
-        nearer_cnt += nearer;
-        rig_replica(id, 'K', DSDN_REPLICA_LIVE)->state_ordinal = 1;
-        rig_replica(id, 'L', DSDN_REPLICA_LIVE)->state_ordinal = 2;
-        for (size_t i = 0; i < COUNT_OF(cases); i++) {
-            rig_head()->version = DSDN_PROTOCOL(cases[i].major, 0, 0);
-            memset(EDIT(node, 'L')->operator, cases[i].from, 32);
-            memset(EDIT(node, 'M')->operator, cases[i].to, 32);
-            assert_int_equal(moves(chunk, L), nearer && cases[i].allowed);
-            assert_false(moves(chunk, K));
-        }
-    }
-    assert_in_range(nearer_cnt, 1, 39);
 }
 
 /* ---- retirement ---- */
@@ -395,13 +315,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
     const struct CMUnitTest tests[] = {
-        TEST(duties_under_version_3),
+        TEST(duties_follow_from_the_replica_and_its_node),
         TEST(a_last_replica_is_not_proved_without_a_reserve),
-        TEST(a_released_replica_is_held_for_an_hour_while_it_can_move),
-        TEST(the_oldest_of_several_replicas_is_never_surplus),
         TEST(at_most_16_departed_nodes_are_tried_with_the_nearest_first),
         TEST(only_an_idle_second_copy_of_an_operator_moves_to_an_emptier_node),
-        TEST(under_version_2_a_replica_moves_to_a_nearer_node_of_no_other_holder),
         TEST(a_retiring_node_waits_briefly_for_a_receipt_that_is_worth_it),
         TEST(a_retiring_node_waits_for_claims_and_challenges),
         TEST(a_party_moves_only_in_its_turn_and_if_its_run_supports_the_move),

@@ -2,6 +2,7 @@
  * one node's duties are those it has among all. */
 #include "tests/support/placement_world.h"
 
+#include "roles/protocol.h"
 #include "roles/storage/placement.h"
 #include "roles/duties/duties.h"
 #include "roles/reducers.h"
@@ -25,6 +26,8 @@ static void setup(struct world *w, unsigned zones)
         w->spots[i] = spot_of(i, i % zones);
         w->rows[i] = world_node(&w->state, &w->spots[i]);
     }
+    room(&w->state, dsdn_sys_TABLE_head);
+    dsdn_sys_head_edit(&w->state, dsdn_sys_head_insert(&w->state, "\0"))->version = DSDN_PROTOCOL_NEWEST;
     w->chunk_cnt = 0;
     id_of(1, w->object);
 }
@@ -126,17 +129,21 @@ static void test_states(void **state)
     expect(&d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_SUSPECT, DSDN_NO_ORDINAL);
     assert_int_equal(d.source, dsdn_heal_source(&w.state, chunk));
     expect(&second, DSDN_DUTY_PROVE, DSDN_DUTY_REASON_SUSPECT, DSDN_NO_ORDINAL);
-    assert_int_equal(second.leaves, 0);
+    assert_int_equal(second.leaves, 10);
     assert_int_equal(second.deadline_ms, 0);
+    dsdn_sys_head_edit(&w.state, 0)->version = DSDN_PROTOCOL(1, 0, 0); /* its log refuses that proof */
+    d = duty_of(&w, 3, chunk, &second);
+    assert_true(d.duty == DSDN_DUTY_HOLD && !second.duty);
+    dsdn_sys_head_edit(&w.state, 0)->version = DSDN_PROTOCOL_NEWEST;
 
-    /* nodes that are not Active keep what may be the last copy and get nothing new; Closed ones let go */
+    /* nodes that are not Active keep what may be the last copy and get nothing new */
     static const uint8_t inactive[] = {DSDN_NODE_PENDING, DSDN_NODE_QUARANTINED, DSDN_NODE_BANNED};
     for (uint32_t i = 0; i < 3; i++) {
         status_set(&w, 0, inactive[i]);
         status_set(&w, 1, inactive[i]);
         status_set(&w, 3, inactive[i]);
         d = duty_of(&w, 0, chunk, &second);
-        expect(&d, DSDN_DUTY_DROP, DSDN_DUTY_REASON_NODE_INACTIVE, DSDN_NO_ORDINAL);
+        expect(&d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_NODE_INACTIVE, DSDN_NO_ORDINAL);
         assert_int_equal(second.duty, 0);
         d = duty_of(&w, 1, chunk, &second);
         expect(&d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_NODE_INACTIVE, DSDN_NO_ORDINAL);
@@ -147,7 +154,7 @@ static void test_states(void **state)
     for (uint32_t i = 0; i < 4; i += i == 1 ? 2 : 1) {
         status_set(&w, i, DSDN_NODE_CLOSED);
         d = duty_of(&w, i, chunk, &second);
-        expect(&d, DSDN_DUTY_DROP, DSDN_DUTY_REASON_NODE_LEFT, DSDN_NO_ORDINAL);
+        assert_int_equal(d.duty, DSDN_DUTY_HOLD);
         assert_int_equal(second.duty, 0);
     }
 
@@ -165,133 +172,6 @@ static void test_states(void **state)
     dsdn_state_free(&w.state);
 }
 
-/* Healed into two zones while the third was away: its replica is wanted back, and one of the two in one zone goes
- * then.  A suspect one that brings no zone is not wanted. */
-static void test_zone_returns(void **state)
-{
-    (void)state;
-    struct world w;
-    setup(&w, 4);
-    uint32_t chunk = chunk_make(&w, 3);
-    static const uint32_t live[] = {0, 4, 1}; /* zones are i % 4 */
-    for (int i = 0; i < 3; i++) world_replica(&w.state, chunk, w.rows[live[i]], DSDN_REPLICA_LIVE);
-    world_replica(&w.state, chunk, w.rows[2], DSDN_REPLICA_SUSPECT);
-    world_replica(&w.state, chunk, w.rows[5], DSDN_REPLICA_SUSPECT);
-    assert_int_equal(duty_of(&w, 2, chunk, NULL).duty, DSDN_DUTY_HOLD);
-    assert_int_equal(duty_of(&w, 5, chunk, NULL).duty, DSDN_DUTY_DROP);
-    status_set(&w, 2, DSDN_NODE_QUARANTINED);
-    assert_int_equal(duty_of(&w, 2, chunk, NULL).duty, DSDN_DUTY_DROP);
-    dsdn_state_free(&w.state);
-
-    setup(&w, 4);
-    chunk = chunk_make(&w, 3);
-    for (int i = 0; i < 3; i++) world_replica(&w.state, chunk, w.rows[live[i]], DSDN_REPLICA_LIVE);
-    world_replica(&w.state, chunk, w.rows[2], DSDN_REPLICA_LIVE);
-    assert_int_equal(duty_of(&w, 2, chunk, NULL).duty, DSDN_DUTY_HOLD);
-    assert_int_equal(duty_of(&w, 1, chunk, NULL).duty, DSDN_DUTY_HOLD);
-    assert_int_equal(duty_of(&w, 0, chunk, NULL).duty + duty_of(&w, 4, chunk, NULL).duty,
-                     DSDN_DUTY_HOLD + DSDN_DUTY_DROP);
-    dsdn_state_free(&w.state);
-}
-
-/* ---- surplus ---- */
-
-/* How far the chunk's walk goes to a node: from the text of docs/rules/registry.md, "Ring", by OpenSSL. */
-static uint64_t far(const uint8_t chunk[32], const uint8_t id[32])
-{
-    uint64_t place = 0, best = UINT64_MAX;
-    for (int i = 0; i < 8; i++) place = place << 8 | chunk[i];
-    for (uint8_t j = 0; j < 8; j++) {
-        uint8_t message[45] = "\x0b"
-                              "dsdn/ring/1",
-                hash[32];
-        memcpy(message + 12, id, 32);
-        message[44] = j;
-        assert_int_equal(EVP_Digest(message, sizeof message, hash, NULL, EVP_sha256(), NULL), 1);
-        for (int k = 0; k < 4; k++) {
-            uint64_t at = 0;
-            for (int b = 8; b--;) at = at << 8 | hash[8 * k + b];
-            if (at - place < best) best = at - place;
-        }
-    }
-    return best;
-}
-
-/* Random live holders, some of them on nodes that are not Active, in few zones: who stays follows from the
- * rule, and at least rf stay, in as many zones as there are. */
-static void test_surplus(void **state)
-{
-    (void)state;
-    struct world w;
-    uint64_t seed = 77;
-    uint32_t surplus_seen = 0;
-    uint8_t rf = 3;
-    setup(&w, 4);
-    status_set(&w, 7, DSDN_NODE_QUARANTINED);
-    for (uint32_t round = 0; round < ROUNDS; round++) {
-        uint32_t chunk = chunk_make(&w, rf), order[NODES], cnt = 0, kept = 0, suspect = NODES, newest = 0;
-        const uint8_t *hash = dsdn_chunk_at(&w.state, chunk)->chunk;
-        bool live[NODES] = {false}, keep[NODES] = {false};
-        uint64_t distance[NODES];
-        for (uint32_t i = 0; i < NODES; i++) {
-            uint32_t kind = (uint32_t)(test_random(&seed) >> 20) % 8;
-            distance[i] = far(hash, w.spots[i].id);
-            if (kind == 0) continue;
-            if (kind == 1 && suspect == NODES) {
-                world_replica(&w.state, chunk, w.rows[i], DSDN_REPLICA_SUSPECT);
-                suspect = i;
-                continue;
-            }
-            world_replica(&w.state, chunk, w.rows[i], DSDN_REPLICA_LIVE);
-            live[i] = true;
-            if (i != 7) order[cnt++] = i;
-        }
-        for (uint32_t i = 0; i < cnt; i++) /* by distance */
-            for (uint32_t j = i + 1; j < cnt; j++)
-                if (distance[order[j]] < distance[order[i]]) {
-                    uint32_t swap = order[i];
-                    order[i] = order[j];
-                    order[j] = swap;
-                }
-        for (uint32_t zone = 0, i = 0; i < cnt && kept < rf; i++) { /* zones are i % 4 */
-            if (zone >> order[i] % 4 & 1) continue;
-            zone |= 1u << order[i] % 4;
-            keep[order[i]] = true;
-            kept++;
-        }
-        for (uint32_t i = 0; i < cnt && kept < rf; i++)
-            if (!keep[order[i]]) keep[order[i]] = true, kept++;
-        for (uint32_t i = 0; i < NODES; i++) {
-            struct dsdn_duty d = duty_of(&w, i, chunk, NULL);
-            if (live[i] && i != 7) {
-                expect(&d, keep[i] ? DSDN_DUTY_HOLD : DSDN_DUTY_DROP,
-                       keep[i] ? DSDN_DUTY_REASON_LIVE : DSDN_DUTY_REASON_SURPLUS, d.cause_ordinal);
-            } else if (live[i] || i == suspect) {
-                uint32_t zones = 0; /* a suspect one in a zone of its own is wanted back while others share one */
-                for (uint32_t j = 0; j < cnt; j++) zones |= 1u << order[j] % 4;
-                bool returns = !live[i] && i != 7 && !(zones >> i % 4 & 1) && __builtin_popcount(zones) < rf;
-                bool enough = kept == rf && !returns;
-                expect(&d, enough ? DSDN_DUTY_DROP : DSDN_DUTY_HOLD,
-                       enough   ? DSDN_DUTY_REASON_SURPLUS
-                       : i == 7 ? DSDN_DUTY_REASON_NODE_INACTIVE
-                                : DSDN_DUTY_REASON_SUSPECT,
-                       d.cause_ordinal);
-            } else {
-                assert_int_equal(d.duty, 0);
-            }
-            if (d.reason != DSDN_DUTY_REASON_SURPLUS) continue;
-            surplus_seen++;
-            newest = 0;
-            for (uint32_t j = 0; j < cnt; j++) {
-                struct dsdn_duty other = duty_of(&w, order[j], chunk, NULL);
-                if (order[j] != i && other.state_ordinal > newest) newest = (uint32_t)other.state_ordinal;
-            }
-            assert_int_equal(d.cause_ordinal, newest);
-        }
-    }
-    assert_true(surplus_seen > ROUNDS);
-    dsdn_state_free(&w.state);
-}
 
 /* ---- one node and all ---- */
 
@@ -343,15 +223,13 @@ static void test_all(void **state)
     dsdn_state_free(&w.state);
 }
 
-/* Protocol version 2: who is asked or suspect shows a block; who may come back keeps what it has. */
-static void test_version_2(void **state)
+/* Who is asked or suspect shows a block; who may come back keeps what it has. */
+static void test_proofs(void **state)
 {
     (void)state;
     struct world w;
     struct dsdn_duty d, second;
     setup(&w, NODES);
-    room(&w.state, dsdn_sys_TABLE_head);
-    dsdn_sys_head_edit(&w.state, dsdn_sys_head_insert(&w.state, "\0"))->version = DSDN_PROTOCOL(2, 0, 0);
     uint32_t chunk = chunk_make(&w, 3), of_v1 = chunk_make(&w, 3);
     memset(dsdn_chunk_edit(&w.state, chunk)->content, 0x33, 32);
     dsdn_chunk_edit(&w.state, chunk)->leaf_size = 4096;
@@ -440,9 +318,9 @@ static void test_contradictions(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_states), cmocka_unit_test(test_zone_returns), cmocka_unit_test(test_surplus),
+        cmocka_unit_test(test_states),
         cmocka_unit_test(test_all),
-        cmocka_unit_test(test_version_2), cmocka_unit_test(test_names),  cmocka_unit_test(test_contradictions),
+        cmocka_unit_test(test_proofs), cmocka_unit_test(test_names),  cmocka_unit_test(test_contradictions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

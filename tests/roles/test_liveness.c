@@ -2,6 +2,7 @@
 #include "tests/support/view_files.h"
 
 #include "roles/authority/repair.h"
+#include "roles/protocol.h"
 #include "roles/registry/queries.h"
 
 #define MINUTE UINT64_C(60000)
@@ -27,6 +28,7 @@ static void step(uint64_t ticks_ms, uint64_t log_ms)
 static int begin(void **unused)
 {
     rig_begin(unused);
+    rig_head()->version = DSDN_PROTOCOL_NEWEST;
     setting("liveness_timeout_ms", 10 * MINUTE);
     setting("heartbeat_min_interval_ms", 1000);
     setting("leave_ms", 20 * MINUTE);
@@ -370,7 +372,7 @@ static void healthy(void)
 {
     *node = first_node;
     *replica = (struct dsdn_row_replica){.chunk = ID('C'), .node = ID('K'), .state = DSDN_REPLICA_LIVE};
-    rig_head()->version = DSDN_PROTOCOL(5, 0, 0);
+    rig_head()->version = DSDN_PROTOCOL_NEWEST;
     for (uint32_t i = 0; i < l.cnt; i++) {
         uint8_t id = l.nodes[i].id[0];
         l.nodes[i] = (struct dsdn_node_health){.id = ID(id),
@@ -513,8 +515,6 @@ static void in_a_mass_failure_only_the_log_decides(void **unused)
     PLANS("?", failing, health->stalled = true, l.stalled = 3, health->misses = 0);
     PLANS("Q", failing, health->stalled = true, l.stalled = 3);
     PLANS("Q", failing, l.stalled = 3, health->misses = 0);
-    PLANS("Q", mass_failure, rig_head()->version = DSDN_PROTOCOL(1, 0, 0), node->last_seen_ms = T(-600));
-    PLANS("", mass_failure, rig_head()->version = DSDN_PROTOCOL(1, 0, 0), node->last_seen_ms = T(-600) + 1);
 }
 
 static void a_release_needs_every_condition(void **unused)
@@ -558,7 +558,7 @@ static void a_proof_is_requested_only_when_the_rules_allow_it(void **unused)
     (void)unused;
     PLANS("?", bad_replica, replica->since_ms = T(-60));
     PLANS("", bad_replica, replica->since_ms = T(-60) + 1);
-    PLANS("?", bad_replica, replica->since_ms = T(0), rig_head()->version = DSDN_PROTOCOL(1, 0, 0));
+    PLANS("", bad_replica, rig_head()->version = DSDN_PROTOCOL(1, 0, 0));
     PLANS("", bad_replica, replica->deadline_ms = 1);
     PLANS("", bad_replica, replica->state = DSDN_REPLICA_SUSPECT);
     PLANS("", bad_replica, health->doubts[0].strikes = 2);
@@ -574,8 +574,6 @@ static void a_proof_is_requested_only_when_the_rules_allow_it(void **unused)
     assert_true(dsdn_zero32(health->sample));
     PLANS("", failing, node->status = DSDN_NODE_CLOSED, health->failing_ms--);
     PLANS("", failing, node->status = DSDN_NODE_CLOSED, health->misses = 0);
-    PLANS("", failing, node->status = DSDN_NODE_CLOSED, rig_head()->version = DSDN_PROTOCOL(2, 0, 0));
-    PLANS("?", idle, rig_head()->version = DSDN_PROTOCOL(2, 0, 0));
     PLANS("", idle, rig_head()->version = DSDN_PROTOCOL(1, 0, 0));
     PLANS("", idle, health->assigned = false);
     PLANS("", idle, health->stalled = true);
@@ -679,9 +677,6 @@ static void a_node_out_of_service_holds_only_what_was_not_rebuilt(void **unused)
         step(1000, 0);
         assert_true(health->holds == (live < 2) && l.totals.lost == !live && !l.nodes[3].holds);
     }
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    step(1000, 0);
-    assert_true(health->holds);
 }
 
 static void the_sample_of_a_failing_node_stays_while_its_chunk_exists(void **unused)

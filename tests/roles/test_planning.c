@@ -14,6 +14,7 @@
 #include "roles/duties/former.h"
 #include "roles/duties/handover.h"
 #include "roles/duties/retire.h"
+#include "roles/protocol.h"
 #include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 #include "roles/registry/effects.h"
@@ -53,6 +54,7 @@ static uint32_t stored_chunk(uint8_t id, uint8_t file, uint32_t index)
 static int begin(void **unused)
 {
     rig_begin(unused);
+    rig_head()->version = DSDN_PROTOCOL_NEWEST;
     for (uint8_t id = 'K'; id <= 'N'; id++) {
         dsdn_node_ring(rig.s, rig_node(id, id + 32));
         dsdn_state_settle(rig.s);
@@ -426,10 +428,6 @@ static void a_workload_is_ended_when_its_time_contract_or_node_is_gone(void **un
     for (uint32_t row = 0, cnt = 0; dsdn_dispatch_orphan(rig.s, T(0), &row, &e);)
         ended[cnt++] = (char)e.workload[0];
     assert_string_equal(ended, "ace");
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0); /* there the deadline ends one that is due */
-    EDIT(workload, 'e')->due_ms = T(0) + 1;
-    for (uint64_t late = 0; late <= 1; late++)
-        assert_int_equal(dsdn_dispatch_orphan(rig.s, T(0) + late, &(uint32_t){4}, &e), !late);
 }
 
 static void a_quarantined_winner_has_three_minutes_to_return(void **unused)
@@ -501,9 +499,6 @@ static void former_holders_are_the_nearest_nodes_without_a_replica(void **unused
         assert_int_equal(some[i], DSDN_NO_ROW);
         assert_memory_equal(some, all, i * sizeof *all);
     }
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    assert_int_equal(dsdn_former_holders(rig.s, 0, all, DSDN_FORMER_MAX), 0);
-    assert_false(dsdn_chunk_lost(rig.s, 0));
 }
 
 static void only_content_that_was_stored_and_is_wanted_is_kept(void **unused)
@@ -583,16 +578,12 @@ static void a_retiring_node_waits_for_its_chunks_and_workloads(void **unused)
         assert_int_equal(p.last_copies, staying == 0);
         assert_int_equal(p.workloads, 7);
         assert_false(p.placeable || p.stuck);
-        assert_int_equal(dsdn_retire_live(rig.s, 0, false), staying);
     }
     rig_replica('C', 'L', DSDN_REPLICA_ASSIGNED);
     rig_replica('C', 'N', DSDN_REPLICA_SUSPECT);
-    assert_int_equal(dsdn_retire_live(rig.s, 0, true), 2);
     assert_int_equal(dsdn_retire_progress(rig.s, K).stuck, 0);
     rig_replica('C', 'L', DSDN_REPLICA_SUSPECT);
     assert_int_equal(dsdn_retire_progress(rig.s, K).stuck, 1);
-    EDIT(node, 'M')->status = DSDN_NODE_QUARANTINED;
-    assert_int_equal(dsdn_retire_live(rig.s, 0, true), 1);
     EDIT(chunk, 'C')->deleted = 1;
     assert_int_equal(dsdn_retire_progress(rig.s, K).chunks, 0);
 }
@@ -669,27 +660,6 @@ static void the_search_for_crowded_replicas_examines_256_chunks(void **unused)
     assert_int_equal(cursor, 256);
 }
 
-static void replicas_on_inactive_nodes_make_no_other_replica_surplus(void **unused)
-{
-    static const uint8_t states[] = {DSDN_REPLICA_LIVE, DSDN_REPLICA_SUSPECT};
-    struct dsdn_follower f;
-    struct dsdn_duty duty;
-    (void)unused;
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    rig_replica('C', 'L', DSDN_REPLICA_LIVE);
-    rig_replica('C', 'M', DSDN_REPLICA_LIVE);
-    EDIT(node, 'K')->status = DSDN_NODE_QUARANTINED;
-    for (size_t i = 0; i < COUNT_OF(states); i++) {
-        rig_replica('C', 'K', states[i]);
-        for (int active = 0; active < 2; active++) {
-            EDIT(node, 'M')->status = active ? DSDN_NODE_ACTIVE : DSDN_NODE_QUARANTINED;
-            dsdn_follow(&f, rig.s, K);
-            assert_true(dsdn_follow_next(&f, &duty));
-            assert_int_equal(duty.duty, active ? DSDN_DUTY_DROP : DSDN_DUTY_HOLD);
-        }
-    }
-}
-
 static void a_retiring_node_waits_only_for_workloads_that_depend_on_it(void **unused)
 {
     (void)unused;
@@ -711,44 +681,6 @@ static void the_places_of_a_node_follow_from_its_id_and_salt(void **unused)
         dsdn_tagged("dsdn/ring/1", message, salt ? 65 : 33, hash);
         assert_int_equal(places[31], dsdn_load64(hash + 24));
     }
-}
-
-static struct dsdn_duty duty_of(uint32_t node)
-{
-    struct dsdn_follower f = {.has_second = true};
-    struct dsdn_duty duty;
-    dsdn_follow(&f, rig.s, node);
-    assert_true(dsdn_follow_next(&f, &duty));
-    return duty;
-}
-
-static void a_suspect_replica_is_kept_if_it_would_add_a_zone(void **unused)
-{
-    (void)unused;
-    const uint32_t second = PUT(zone, .name = "second"), third = PUT(zone, .name = "third");
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    rig_replica('C', 'K', DSDN_REPLICA_SUSPECT)->assigned_ordinal = 3;
-    rig_replica('C', 'L', DSDN_REPLICA_LIVE)->state_ordinal = 8;
-    rig_replica('C', 'M', DSDN_REPLICA_LIVE)->state_ordinal = 7;
-    assert_true(duty_of(K).cause_ordinal == 8 && duty_of(K).assigned_ordinal == 3);
-    EDIT(node, 'K')->zone = second;
-    assert_int_equal(duty_of(K).duty, DSDN_DUTY_HOLD);
-    EDIT(node, 'M')->zone = third;
-    assert_int_equal(duty_of(K).duty, DSDN_DUTY_DROP);
-}
-
-static void a_retiring_node_waits_for_rent_that_is_worth_a_receipt(void **unused)
-{
-    (void)unused;
-    rig_replica('C', 'K', DSDN_REPLICA_LIVE)->leaving = EDIT(chunk, 'C')->leaving_cnt = 1;
-    rig_replica('C', 'L', DSDN_REPLICA_LIVE);
-    assert_int_equal(dsdn_retire_progress(rig.s, K).chunks, 1);
-    is_settling = true;
-    for (reward = 0; reward <= 3; reward++) {
-        setting("receipt_min", reward ? 2 : 0);
-        assert_int_equal(dsdn_retire_collecting(rig.s, K), reward >= 2);
-    }
-    is_settling = false;
 }
 
 int main(void)
@@ -780,11 +712,8 @@ int main(void)
         TEST(a_piece_avoids_only_the_new_nodes_of_its_own_stripe),
         TEST(chunks_with_another_source_are_not_sought_at_former_holders),
         TEST(the_search_for_crowded_replicas_examines_256_chunks),
-        TEST(replicas_on_inactive_nodes_make_no_other_replica_surplus),
         TEST(a_retiring_node_waits_only_for_workloads_that_depend_on_it),
         TEST(the_places_of_a_node_follow_from_its_id_and_salt),
-        TEST(a_suspect_replica_is_kept_if_it_would_add_a_zone),
-        TEST(a_retiring_node_waits_for_rent_that_is_worth_a_receipt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,7 +38,7 @@ static void join_second_operator(const char *zone)
 static void an_operator_never_hands_over_its_only_copy(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3}, 2, 2, 1);
+    network(2, 2, 1);
     struct dsdn_ev_node_updated e = {.node_id = id_of(1), .zone = text("a"), .address = text("h:1"), .capacity_gb = 1};
     expect_result(play(net.w, &net.w->operator[0], dsdn_EVENT_node_updated, &e), OK);
     join_second_operator("a");
@@ -65,61 +65,6 @@ static void a_move_does_not_gather_replicas_with_one_operator(void **unused)
         for (int node = 4; node < NODES; node++) theirs += replica(i, node) != NULL;
         assert_in_range(theirs, 0, 1);
     }
-}
-
-/* ReplicaHealed carries no proof. */
-static void a_handover_is_no_way_around_a_proof(void **unused)
-{
-    (void)unused;
-    network(3, 3, 1);
-    struct world *w = net.w;
-    run(6 * HOUR);
-    expect_result(missing(w, NULL, 0, 0), OK);
-    for (uint32_t chunk = 0; chunk < 3; chunk++) { /* one that was asked for, one really lost, one handed over */
-        ahead(w, &w->node[0], dsdn_EVENT_replica_missing_reported,
-              &(struct dsdn_ev_replica_missing_reported){chunk_ids[chunk], id_of(0), chunk == 1 ? w->time_ms : DSDN_HANDOVER_MARK});
-        must(dsdn_authority_conclude(net.authority[0], state(w), w->time_ms, w->builder, &error));
-        apply_all_accepted();
-        assert_int_equal(replica(chunk, 0)->state, chunk == 2 ? DSDN_REPLICA_LIVE : DSDN_REPLICA_SUSPECT);
-    }
-}
-
-static void hand_over_all(int node)
-{
-    struct world *w = net.w;
-    for (uint32_t chunk = 0; chunk < STORED; chunk++) {
-        ahead(w, &w->node[node], dsdn_EVENT_replica_missing_reported,
-              &(struct dsdn_ev_replica_missing_reported){chunk_ids[chunk], id_of(node), DSDN_HANDOVER_MARK});
-        must(dsdn_authority_conclude(net.authority[0], state(w), w->time_ms, w->builder, &error));
-        apply_all_accepted();
-    }
-}
-
-static void handovers_without_a_move_do_not_keep_questions_away(void **unused)
-{
-    (void)unused;
-    network(3, 3, 1);
-    hand_over_all(0);
-    assert_int_equal(live_on(0), 1);
-    run(MINUTE);
-    expect_whole();
-}
-
-static void a_handover_to_a_failing_node_is_no_move(void **unused)
-{
-    (void)unused;
-    network(3, 3, 1);
-    join(NODES - 3);
-    run(2 * MINUTE);
-    for (int node = 3; node < NODES; node++) dsdn_liveness_find(&net.liveness[0], id_of(node))->passes = 0;
-    struct dsdn_state *s = state(net.w);
-    uint32_t movable = 0;
-    for (uint32_t i = 0; i < STORED; i++)
-        movable += dsdn_handover_target(s, net.w->time_ms, dsdn_chunk_find(s, chunk_ids[i]), dsdn_node_find(s, id_of(1))) != DSDN_NO_ROW;
-    assert_in_range(movable, 2, STORED);
-    hand_over_all(1);
-    assert_int_equal(net.copies, 0);
-    assert_int_equal(live_on(1), 1);
 }
 
 /* The newcomers stand for one party with many keys.  After the moves each reports its replicas lost, and proves them
@@ -151,9 +96,6 @@ int main(void)
         TEST(new_nodes_get_a_share),
         TEST(an_operator_never_hands_over_its_only_copy),
         TEST(a_move_does_not_gather_replicas_with_one_operator),
-        TEST(a_handover_is_no_way_around_a_proof),
-        TEST(handovers_without_a_move_do_not_keep_questions_away),
-        TEST(a_handover_to_a_failing_node_is_no_move),
         TEST(newcomers_cannot_take_every_replica),
     };
     make_tree();

@@ -73,7 +73,7 @@ static uint64_t feign_outage(void)
 static void repeated_outages_keep_a_node_out_for_longer(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3, .parameter = {"leave_ms", MINUTE}}, 4, 4, 1);
+    network_with((struct world_options){.parameter = {"leave_ms", MINUTE}}, 4, 4, 1);
     assert_int_equal(feign_outage(), 1);
     assert_int_equal(feign_outage(), 8);
     assert_int_equal(feign_outage(), 32);
@@ -84,7 +84,7 @@ static void repeated_outages_keep_a_node_out_for_longer(void **unused)
 static void a_node_that_is_needed_is_not_kept_out(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3, .parameter = {"leave_ms", MINUTE}}, 3, 3, 1);
+    network_with((struct world_options){.parameter = {"leave_ms", MINUTE}}, 3, 3, 1);
     assert_int_equal(feign_outage(), 1);
     assert_int_equal(feign_outage(), 1);
 }
@@ -92,7 +92,7 @@ static void a_node_that_is_needed_is_not_kept_out(void **unused)
 static void suspects_of_a_node_without_stake_are_removed(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3, .parameter = {"leave_ms", MINUTE}}, 3, 3, 1);
+    network_with((struct world_options){.parameter = {"leave_ms", MINUTE}}, 3, 3, 1);
     join(1);
     net.hosts[0].off = true;
     run(30 * MINUTE);
@@ -135,7 +135,7 @@ static void a_node_out_of_service_is_still_a_source(void **unused)
 static void a_node_that_vanishes_after_its_sweep_is_challenged(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3}, 1, 1, 1);
+    network(1, 1, 1);
     expect_result(status(net.w, 0, DSDN_NODE_QUARANTINED, 0), OK);
     run(62 * MINUTE);
     assert_int_equal(live_on(0), STORED);
@@ -148,7 +148,7 @@ static void a_node_that_vanishes_after_its_sweep_is_challenged(void **unused)
 static void a_node_that_answers_once_and_then_deletes_is_challenged_again(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3}, 1, 1, 1);
+    network(1, 1, 1);
     expect_result(status(net.w, 0, DSDN_NODE_QUARANTINED, 0), OK);
     run(62 * MINUTE);
     net.hosts[0].refuses = true;
@@ -282,7 +282,7 @@ static void a_node_whose_heartbeats_stop_is_quarantined(void **unused)
 static void heartbeats_are_not_expected_sooner_than_allowed(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 2, .parameter = {"liveness_timeout_ms", 90000}}, 5, 3, 1);
+    network_with((struct world_options){.parameter = {"liveness_timeout_ms", 90000}}, 5, 3, 1);
     for (int round = 0; round < 20 * net.nodes; round++) {
         heartbeat(round % net.nodes);
         run(15 * SECOND);
@@ -536,7 +536,7 @@ static void silent_nodes_do_not_hold_up_uploads(void **unused)
 static void a_full_node_is_passed_over_and_keeps_its_replicas(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3}, 4, 3, 1);
+    network(4, 3, 1);
     uint32_t held = live_on(0);
     net.hosts[0].full = true;
     run(20 * MINUTE);
@@ -552,7 +552,7 @@ static void a_full_node_is_passed_over_and_keeps_its_replicas(void **unused)
 static void a_repair_avoids_a_node_that_is_behind(void **unused)
 {
     (void)unused;
-    network_with((struct world_options){.version = 3}, 5, 3, 2);
+    network(5, 3, 2);
     uint32_t held = live_on(0);
     net.hosts[0].behind = net.hosts[1].off = true;
     run(70 * MINUTE);

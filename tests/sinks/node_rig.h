@@ -5,6 +5,7 @@
 #ifndef DSDN_TESTS_SINKS_NODE_RIG_H
 #define DSDN_TESTS_SINKS_NODE_RIG_H
 
+#include "roles/protocol.h"
 #include "tests/support/roles_util.h"
 
 #include "roles/authority/authority.h"
@@ -370,14 +371,14 @@ static inline void log_start(void *self, struct sim *s, uint32_t host)
 
 static const struct sim_host_ops log_ops = {log_start, NULL, log_message, log_wake};
 
+static uint8_t net_major = DSDN_PROTOCOL_NEWEST >> 32;
+
 static inline struct net *net_new(uint64_t seed)
 {
     struct net *net = calloc(1, sizeof *net);
     net->sim = sim_new(seed);
     net->rf = RF;
-    struct world_options options = {.version = (uint8_t)(1 + seed % 2)};
-    if (options.version == 2) options.parameter.name = "proof_rest_ms"; /* 0: anybody may ask at any time */
-    net->w = world_with(options);
+    net->w = world_with((struct world_options){.version = net_major, .parameter = {"proof_rest_ms", 0}}); /* anybody may ask at any time */
     net->authority = dsdn_authority_new(&(struct dsdn_authority_options){.assignment_ms = 600000});
     for (int i = 0; i < HOSTS; i++) {
         static const char *const zones[] = {"a", "b", "c"};
@@ -458,9 +459,7 @@ static inline void upload(struct net *net, uint32_t cnt, bool equal)
                                            .object = object,
                                            .index = i,
                                            .size = k->size,
-                                           .leaf_size = dsdn_head(state(w))->version < DSDN_PROTOCOL(2, 0, 0)
-                                                            ? DSDN_LEAF_BYTES
-                                                            : 1024u << sim_below(net->sim, 12),
+                                           .leaf_size = 1024u << sim_below(net->sim, 12),
                                            .leaf_root = k->root};
         ahead(w, &w->owner[0], dsdn_EVENT_chunk_declared, &e);
     }

@@ -354,7 +354,7 @@ static void each_status_has_its_sentence(void **unused)
         {{.phase = DSDN_UPLOAD_READING, .asked = true, .read = 4, .size = 9}, "read 4 of 9 bytes"},
         {{.phase = DSDN_UPLOAD_SENDING, .read = 9, .size = 9}, "read 9 of 9 bytes"},
         {{.phase = DSDN_UPLOAD_SENDING, .asked = true, .sent = 1, .chunks = 5, .planned = 1}, "sent 1 of 5 chunks, next to a node"},
-        {{.phase = DSDN_UPLOAD_SENDING, .asked = true, .rf = 3}, "stored 0 of 3, waiting for a node in another zone"},
+        {{.phase = DSDN_UPLOAD_SENDING, .asked = true, .rf = 3}, "stored 0 of 3, waiting for a node in any zone"},
         {{WAITING, .declared = 4}, "sent; waiting for the log to record the chunks (1 of 5 left)"},
         {{WAITING, .declared = 5, .coded = true, .stored = 2}, "stored 2 of 5 pieces, waiting for a node"},
         {{WAITING, .declared = 5, .coded = true, .awaits = true, .silent = true}, "stored 0 of 5 pieces, waiting for " NODE ", which does not respond"},
@@ -362,10 +362,7 @@ static void each_status_has_its_sentence(void **unused)
         {{WAITING, .declared = 5, .planned = 3, .live = 2, .awaits = true, .silent = true}, "stored 2 of 3, waiting for " NODE ", which does not respond"},
         {{WAITING, .declared = 5, .planned = 3, .live = 2, .awaits = true, .silent = true, .lapse_min = 7},
          "stored 2 of 3; " NODE " does not respond, and its copy will be reassigned in 7 min, even if this command exits"},
-        {{WAITING, .declared = 5, .planned = 2, .live = 2, .zones = UINT8_MAX}, "stored 2 of 3, waiting for a node in any zone"},
-        {{WAITING, .declared = 5, .planned = 2, .live = 2, .zones = 1}, "stored 2 of 3, waiting for a node in another zone"},
-        {{WAITING, .declared = 5, .live = 4, .zones = 4}, "stored 4 of 3, waiting for a node in a fifth zone"},
-        {{WAITING, .declared = 5, .live = 5, .zones = 5}, "stored 5 of 3, waiting for a node in another zone"},
+        {{WAITING, .declared = 5, .planned = 2, .live = 2}, "stored 2 of 3, waiting for a node in any zone"},
     };
     char said[200];
     (void)unused;

@@ -2,6 +2,7 @@
 #include "tests/support/placement_world.h"
 
 #include "roles/matrix/queries.h"
+#include "roles/protocol.h"
 #include "roles/work/queries.h"
 #include "sinks/node/private.h"
 #include "tests/support/sink_rows.h"
@@ -25,7 +26,7 @@ static int set_up(void **state)
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
     struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
-    head->version = DSDN_PROTOCOL(6, 0, 0), head->time_ms = NOW, head->feature_level = 2;
+    head->version = DSDN_PROTOCOL_NEWEST, head->time_ms = NOW, head->feature_level = 2;
     s.parameters[DSDN_PARAMETER_answer_ms] = 1000 * HOUR_S;
     s.parameters[DSDN_PARAMETER_challenge_bond] = 0;
     view = (struct dsdn_node_view){.state = &s, .time_ms = NOW, .now_ms = NOW};

@@ -661,7 +661,6 @@ static void deleted_uploads_are_erased_unless_a_stored_chunk_has_their_content(v
             struct dsdn_row_chunk *k = dsdn_chunk_edit(s, dsdn_chunk_find(s, stored.key));
             k->open_ms = 0;
             dsdn_object_edit(s, k->object)->rf = 0; /* so that it lacks no replica */
-            dsdn_sys_head_edit(s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
         }
         porter_tidy(&door);
         assert_true(!count_files(&disk, "objects").cnt && count_files(&disk, "trash").cnt == kept);
@@ -696,17 +695,6 @@ static void an_owner_has_a_limited_number_of_promises(void **state)
     for (uint32_t i = 0; i < DSDN_PROMISES_OWNER; i++) must(promise(file.id, 1));
     assert_int_equal(promise(file.id, 1), DSDN_E_AGAIN);
     must(promise(file.root, 1));
-}
-
-static void in_protocol_1_an_undeclared_chunk_is_named_by_its_content(void **state)
-{
-    (void)state;
-    struct declared d;
-    describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
-    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(1, 0, 0);
-    assert_int_equal(offer_file(&d, BIG), DSDN_E_AUTHORITY);
-    memcpy(d.key, file.id, 32);
-    must(offer_file(&d, BIG));
 }
 
 /* The share for spare copies is empty, so each one is refused. */
@@ -894,8 +882,6 @@ int main(void)
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_chunk_is_taken_early_only_by_a_node_of_its_plan, begin, end),
         cmocka_unit_test_setup_teardown(an_owner_has_a_limited_number_of_promises, begin, end),
-        cmocka_unit_test_setup_teardown(in_protocol_1_an_undeclared_chunk_is_named_by_its_content, begin,
-                                        end),
         cmocka_unit_test_setup_teardown(only_a_node_that_cannot_make_room_says_that_it_is_full, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

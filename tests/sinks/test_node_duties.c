@@ -10,6 +10,7 @@
 #include "roles/duties/former.h"
 #include "roles/duties/retire.h"
 #include "roles/gas/queries.h"
+#include "roles/protocol.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
@@ -59,7 +60,7 @@ static int set_up(void **state)
     memset(&t, 0, sizeof t);
     begin(state);
     head = dsdn_sys_head_edit(&s, 0);
-    head->version = DSDN_PROTOCOL(3, 0, 0), head->time_ms = NOW;
+    head->version = DSDN_PROTOCOL_NEWEST, head->time_ms = NOW;
     SETTING(duty_gas) = SETTING(liveness_timeout_ms) = SETTING(heartbeat_min_interval_ms) = 0;
     node->check_ms = node->handover.next_ms = UINT64_MAX;
     return 0;
@@ -109,7 +110,6 @@ static void a_task_follows_the_state(void **state)
     r->deadline_ms = NOW + 5;
     UNLESS(task()->pressing && !task()->unasked, r->deadline_ms, NOW + 6);
     UNLESS(!task()->rebuilds, t.rebuildable, true);
-    UNLESS(!task()->confirms, t.duties[0].leaves, 0);
     UNLESS(task()->due.bytes, t.duties[0].block, false);
     UNLESS(!task()->live, dsdn_chunk_edit(&s, 0)->live_cnt, 1);
     task()->next_ms = 9;
@@ -187,7 +187,6 @@ static void a_moving_replica_leaves_once_it_has_a_successor(void **state)
 {
     struct dsdn_row_replica *r = give(1, DSDN_REPLICA_LIVE, 1);
     set_duty(0, DUTY(HOLD, MOVING));
-    UNLESS(!new_task() && node->counts.held, head->version, DSDN_PROTOCOL(2, 0, 0));
     UNLESS(!new_task() && node->counts.held, r->state, DSDN_REPLICA_SUSPECT);
     dsdn_chunk_edit(&s, 0)->holders_cnt++;
     UNLESS(new_task() != NULL, r->deadline_ms, 1);
@@ -332,8 +331,7 @@ static void less_likely_sources_are_asked_last(void **state)
     world_replica(&s, 0, 2, DSDN_REPLICA_SUSPECT);
     assert_true(!strcmp(sources(0), "2") && !out.stripe);
     world_replica(&s, 0, 1, DSDN_REPLICA_LIVE);
-    head->version = DSDN_PROTOCOL(2, 0, 0);
-    assert_string_equal(sources(1), "1");
+    assert_string_equal(sources(0), "1");
     t.staying = 0, t.departed = 2, t.lost = true;
     assert_string_equal(sources(0), "1200333333333333");
     t.departed = 20;
@@ -434,10 +432,10 @@ static void claims_go_with_tasks_unless_the_transaction_must_be_small(void **sta
     for (int squeezed = 0; squeezed <= 1; squeezed++) {
         make_ready(1);
         node_ready(node, &c->task, NOW);
-        node->squeezed = squeezed, node->pay.owner_cnt = 2, node->pay.ready_ms = NOW;
+        node->squeezed = squeezed, node->pay.collection_cnt = 2, node->pay.ready_ms = NOW;
         expect_bundle(squeezed ? 1 : 4);
         assert_true(node->counts.claimed == 1 && node->counts.collected == 2 && c[1].task.step == STEP_WORK);
-        assert_int_equal(node->ready + node->pay.owner_cnt, 3 * squeezed);
+        assert_int_equal(node->ready + node->pay.collection_cnt, 3 * squeezed);
         assert_int_equal(node_pay_since(node), squeezed ? NOW : UINT64_MAX);
     }
 }
@@ -474,7 +472,6 @@ static void the_first_evidence_is_submitted_until_the_log_has_it(void **state)
 static void a_subsidy_claim_has_its_figures(void **state)
 {
     struct dsdn_ev_subsidy_metrics_submitted e;
-    head->version = DSDN_PROTOCOL(4, 0, 0);
     node->subsidy = (struct subsidy){.due = true, .claim = {1, 2, 3, 4, 5, 6}};
     expect_event(dsdn_EVENT_subsidy_metrics_submitted, &e);
     assert_true(e.month == 1 && e.windows == 2 && e.stored == 3 && e.earned == 4 && !node->subsidy.due);
@@ -499,7 +496,7 @@ static void a_heartbeat_names_the_latest_batch(void **state)
 static void an_expiry_repeats_only_what_was_sent(void **state)
 {
     make_ready(2);
-    node->tasks[1].step = STEP_WORK, node->expired = 1, head->version = DSDN_PROTOCOL(2, 0, 0);
+    node->tasks[1].step = STEP_WORK, node->expired = 0;
     head->time_ms = expect_bundle(1).valid_until + 1;
     assert_false(node_heard(node, &view) || node->squeezed);
     assert_true(node->tasks[0].step == STEP_READY && node->tasks[1].step == STEP_WORK);
@@ -553,21 +550,6 @@ static void proofs_wait_for_room_and_last_replicas_have_more(void **state)
     assert_true(starts_a_proof(511) && !starts_a_proof(512));
     r->deadline_ms = NOW;
     assert_true(starts_a_proof(1023) && !starts_a_proof(1024));
-}
-
-static void a_retiring_node_moves_64_replicas_at_a_time(void **state)
-{
-    struct dsdn_row_node *me = dsdn_node_edit(&s, 0);
-    t.retiring = true, me->retiring_ms = 5, me->tls_not_after = NOW;
-    node_retire_look(node, &view);
-    assert_true(node->retirement.since_ms == 5 && !node->retirement.releases);
-    head->version = DSDN_PROTOCOL(2, 0, 0), node->retirement.tries = 1;
-    for (uint32_t moving = 0; moving <= 65; t.duties[++moving].reason = DSDN_DUTY_REASON_MOVING) {
-        t.cnt = moving + 1;
-        node_retire_look(node, &view);
-        assert_int_equal(node->retirement.releases, moving < 64 ? 64 - moving : 0);
-    }
-    assert_true(node->retirement.since_ms == NOW && !node->retirement.tries);
 }
 
 /* ---- other inputs ---- */
@@ -632,7 +614,6 @@ int main(void)
         TEST(only_proofs_that_are_coming_delay_a_transaction),
         TEST(tasks_without_a_deadline_wait_for_spare_gas),
         TEST(proofs_wait_for_room_and_last_replicas_have_more),
-        TEST(a_retiring_node_moves_64_replicas_at_a_time),
         TEST(an_upload_leaves_a_running_fetch_alone),
         TEST(a_piece_that_was_refuted_can_still_be_proved),
         TEST(an_earlier_pause_ends_before_that_of_a_full_disk),

@@ -1,9 +1,11 @@
 /* What a node decides about large chunks: holes, slots, uploads that it follows, and a full disk. */
 #include "tests/support/node_tasks_rig.h"
 
+#include "roles/protocol.h"
+
 static void give_large(uint8_t chunk, uint8_t state, uint32_t others)
 {
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(6, 0, 0);
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
     give(chunk, state, others);
     dsdn_chunk_edit(&s, dsdn_chunk_find(&s, ID(chunk)))->size = DSDN_CHUNK_LARGE_MAX;
 }
@@ -124,7 +126,7 @@ static void an_assignment_without_room_is_declined_if_the_rules_allow(void **unu
     find_missing(1);
     finish(job(WORK_RESERVE, 1), DSDN_E_NO_SPACE);
     expect_nothing();
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(6, 0, 0);
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
     look();
     expect_bundle(1);
     const uint8_t *event = memmem(out.bundle.bytes, out.bundle.len, ID(1), 32);

@@ -84,18 +84,6 @@ static void remove_chunk(void)
     dsdn_state_settle(&s);
 }
 
-static void in_protocol_1_an_inactive_node_trashes_what_was_assigned(void **state)
-{
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(1, 0, 0);
-    give(1, DSDN_REPLICA_ASSIGNED, 1);
-    dsdn_node_edit(&s, ME)->status = DSDN_NODE_QUARANTINED;
-    look();
-    assert_true(node->tasks[0].aim == AIM_LEAVE && node->tasks[0].reason == REMOVED_LEFT);
-    remove_replica();
-    look();
-    finish(job(WORK_TRASH, 1), DSDN_OK);
-}
-
 static void a_chunk_whose_rows_are_gone_is_purged_from_the_trash(void **state)
 {
     trash_surplus();
@@ -267,7 +255,6 @@ static void the_longest_evidence_is_submitted(void **state)
 static void a_smaller_capacity_is_declared_only_when_it_covers_what_is_sold(void **state)
 {
     dsdn_sys_head_edit(&s, 0)->feature_level = 2;
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(5, 0, 0);
     room(&s, dsdn_TABLE_seller);
     struct dsdn_row_seller *seller = dsdn_seller_edit(&s, dsdn_seller_insert(&s, key.public_key));
     seller->sold = 2;
@@ -342,7 +329,6 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(a_piece_is_not_rebuilt_where_that_has_failed),
                                        TEST(a_protected_replica_is_restored_if_there_is_a_source),
                                        TEST(a_challenge_comes_after_a_loss_and_before_a_move),
-                                       TEST(in_protocol_1_an_inactive_node_trashes_what_was_assigned),
                                        TEST(a_chunk_whose_rows_are_gone_is_purged_from_the_trash),
                                        TEST(a_job_whose_task_has_gone_is_discarded),
                                        TEST(a_purge_that_was_rolled_back_is_followed_by_a_search),

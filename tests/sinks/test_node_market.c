@@ -1,4 +1,5 @@
 /* A node keeps its offer in the order book up to date, and confirms or refutes the matrix results that it keeps. */
+#include "roles/protocol.h"
 #include "tests/support/matrix_util.h"
 #include "tests/support/node_hosts.h"
 
@@ -11,6 +12,7 @@ static int setup(void **unused)
 {
     (void)unused;
     matrix_open();
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL_NEWEST;
     chain_set(&chain, "liveness_timeout_ms", 1ll << 40);
     return 0;
 }
@@ -80,8 +82,6 @@ static void images_are_offered_from_protocol_6_on_while_the_self_test_passes(voi
     open_node(NODE_0);
     host.options.offer = (struct dsdn_node_offer){.price = TOKEN, .hours = 24, .slots = 2, .images = true};
     restart(&host);
-    assert_images_after(DSDN_NODE_IMAGES_YES, false);
-    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(6, 0, 0);
     assert_images_after(DSDN_NODE_IMAGES_CHECKING, false);
     assert_images_after(DSDN_NODE_IMAGES_YES, true);
     restart(&host);
@@ -126,7 +126,6 @@ static uint64_t price_an_hour_later(uint64_t offered)
 
 static void sell_one_slot(void)
 {
-    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(7, 0, 0);
     open_node(NODE_0);
     offer_after_restart((struct dsdn_node_offer){.price = TOKEN, .hours = 1, .slots = 1});
 }

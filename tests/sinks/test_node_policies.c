@@ -17,6 +17,7 @@
 #include "roles/gas/queries.h"
 #include "roles/market/queries.h"
 #include "roles/matrix/queries.h"
+#include "roles/protocol.h"
 #include "roles/work/queries.h"
 #include "sinks/node/private.h"
 #include "tests/support/fail_call.h"
@@ -96,7 +97,7 @@ static int begin(void **unused)
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
     head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
-    head->version = DSDN_PROTOCOL(5, 0, 0);
+    head->version = DSDN_PROTOCOL_NEWEST;
     head->time_ms = NOW;
     worker = ROW(worker, ME);
     worker->on_ring = 1;
@@ -140,7 +141,7 @@ static void a_worker_describes_its_gpu_and_then_submits_its_weight(void **unused
     n->options.attests = true;
     UNLESS(attests(), t.described, true);
     UNLESS(attests(), t.short_of_gas, true);
-    UNLESS(attests(), head->version, DSDN_PROTOCOL(4, 0, 0));
+    UNLESS(attests(), head->version, DSDN_PROTOCOL(6, 0, 0));
     UNLESS(attests(), n->options.computes, 0);
     UNLESS(attests(), n->options.direct, true);
     UNLESS(attests(), n->bundle, pending);
@@ -442,7 +443,7 @@ static void each_limit_on_bids_is_exact(void **unused)
     n->options.bid.bonds = 10;
     head->time_ms += 999;
     worker->busy = 3;
-    HELD(NO_MARKET, head->version, DSDN_PROTOCOL(4, 0, 0));
+    HELD(NO_MARKET, head->version, DSDN_PROTOCOL(6, 0, 0));
     HELD(NO_SLOTS, worker->on_ring, 0);
     HELD(NO_SLOTS, ME[0], ME[0] ^ 1);
     HELD(ALLOWANCE, t.gas, 299);

@@ -6,6 +6,7 @@
 #include "tests/support/placement_world.h"
 
 #include "roles/authority/isolation.h"
+#include "roles/protocol.h"
 #include "roles/storage/placement.h"
 #include "sinks/files/exposure.h"
 #include "sinks/node/holdback.h"
@@ -58,7 +59,7 @@ static int set_up(void **state)
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
     head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
-    head->version = DSDN_PROTOCOL(3, 0, 0), head->time_ms = NOW;
+    head->version = DSDN_PROTOCOL_NEWEST, head->time_ms = NOW;
     memcpy(spot.id, ME, 32);
     world_node(&s, &spot);
     door = dsdn_door_new(&(struct dsdn_door_options){.node = ME, .drops = &drops});
@@ -160,8 +161,7 @@ static void only_replicas_and_spare_copies_get_a_reservation(void **state)
 {
     assert_int_equal(offer(1, 1, DSDN_OFFER_SPARE), DSDN_E_AUTHORITY);
     struct dsdn_row_chunk *k = declare(1, 1);
-    UNLESS(offer(1, 1, DSDN_OFFER_SPARE) == DSDN_E_IO && *t.calls == 'R', head->version,
-           DSDN_PROTOCOL(2, 0, 0));
+    assert_true(offer(1, 1, DSDN_OFFER_SPARE) == DSDN_E_IO && *t.calls == 'R');
     assert_true(!*tidy() && !*tidy()); /* a spare copy is not a promise */
     world_replica(&s, 0, 0, DSDN_REPLICA_ASSIGNED);
     assert_true(offer(1, 1, 0) == DSDN_E_IO && *t.calls == 'R' && !visit.from_trash);

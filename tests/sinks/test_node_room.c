@@ -1,6 +1,7 @@
 /* What a node does when there is more than it can hold: in mind, or on its disk. */
 #include "tests/support/placement_world.h"
 
+#include "roles/protocol.h"
 #include "tests/support/sim/chunks.h"
 #include "roles/storage/queries.h"
 #include "sinks/node/node.h"
@@ -20,7 +21,7 @@ static void waiting_leaves_room(void **state)
     memcpy(mine.id, key.public_key, 32);
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
-    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(2, 0, 0);
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL_NEWEST;
     uint32_t me = world_node(&s, &mine), holder = world_node(&s, &other);
     for (uint32_t i = 0; i < DSDN_NODE_TASKS + 10; i++) {
         id_of(i, chunk);
@@ -81,7 +82,7 @@ static void brought_in_vain(void **state)
     memcpy(mine.id, key.public_key, 32);
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
-    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(2, 0, 0);
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL_NEWEST;
     world_replica(&s, world_chunk(&s, object, chunk, 1), world_node(&s, &mine), DSDN_REPLICA_ASSIGNED);
     const struct dsdn_node_options options = {.genesis = seed, .key = &key};
     struct dsdn_node_view view = {.state = &s, .time_ms = NOW, .now_ms = NOW};
@@ -143,7 +144,7 @@ static void a_bundle_that_is_not_forced_in_is_followed_by_a_small_one(void **sta
     memcpy(mine.id, key.public_key, 32);
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
-    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(3, 0, 0);
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL_NEWEST;
     uint32_t me = world_node(&s, &mine);
     struct dsdn_node *n = dsdn_node_new(&(struct dsdn_node_options){.genesis = seed, .key = &key});
     assert_non_null(n);
@@ -225,7 +226,7 @@ static void a_lagging_sequencer_cannot_throttle_last_proofs(void **state)
     room(&s, dsdn_sys_TABLE_nonce);
     struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
     struct dsdn_sys_row_nonce *nonce = dsdn_sys_nonce_edit(&s, dsdn_sys_nonce_insert(&s, key.public_key));
-    head->version = DSDN_PROTOCOL(3, 0, 0);
+    head->version = DSDN_PROTOCOL_NEWEST;
     head->time_ms = NOW;
     uint32_t me = world_node(&s, &mine), proved = 0;
     owe_last_proofs(&s, me, &disk, NEEDED);

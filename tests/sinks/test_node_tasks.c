@@ -2,6 +2,8 @@
  */
 #include "tests/support/node_tasks_rig.h"
 
+#include "roles/protocol.h"
+
 /* ---- proofs ---- */
 
 static void the_only_copy_is_proved_after_temporary_errors(void **unused)
@@ -497,7 +499,7 @@ static void only_a_running_transfer_is_stopped(void **state)
 static void suspects_are_asked_after_a_failed_fetch(void **state)
 {
     (void)state;
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
     give(1, DSDN_REPLICA_SUSPECT, 1);
     world_replica(&s, 0, 2, DSDN_REPLICA_SUSPECT);
     find_missing(1);
@@ -544,7 +546,7 @@ static void a_piece_is_refuted_only_for_wrong_content(void **state)
         if (cases[i].work == WORK_PROVE) finish(job(WORK_PROVE, 1), cases[i].code);
         assert_int_equal(node->ready, cases[i].refutes);
         if (!cases[i].refutes) continue;
-        dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+        dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
         expect_bundle(1);
         use_nonce(1);
         assert_int_equal(trouble(), DSDN_E_CHECKSUM);
@@ -605,7 +607,7 @@ static void a_direct_node_is_never_squeezed(void **state)
 {
     (void)state;
     struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, 0);
-    head->version = DSDN_PROTOCOL(3, 0, 0);
+    head->version = DSDN_PROTOCOL_NEWEST;
     dsdn_node_evidence(node, ID(1), ID(2), DSDN_NODE_EVIDENCE_MAX + 1);
     expect_nothing();
     dsdn_node_evidence(node, ID(1), ID(2), 32);
@@ -656,7 +658,7 @@ static void a_chunk_of_an_earlier_life_is_purged(void **state)
 static void suspects_of_chunks_that_are_not_short_return_128_at_a_time(void **state)
 {
     (void)state;
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
     for (uint8_t i = 1; i <= 130; i++) give(i, DSDN_REPLICA_SUSPECT, 1);
     for (uint32_t i = 0; i < 130; i++) dsdn_chunk_edit(&s, i)->open_ms = NOW;
     look();

@@ -1,17 +1,14 @@
 /* link: --wrap=dsdn_book_heartbeat_due --wrap=dsdn_collect_refusal --wrap=dsdn_collection_of
- * --wrap=dsdn_rent_due
- * --wrap=dsdn_rent_earned --wrap=dsdn_gas_price --wrap=dsdn_gas_left --wrap=dsdn_retiring
- * --wrap=dsdn_retire_has_target
- * --wrap=dsdn_handover_next --wrap=dsdn_handover_target --wrap=dsdn_handover_period
-   --wrap=dsdn_claim_refusal --wrap=dsdn_claim_due */
-/* The exact moments at which a node beats, collects, renews its pin and releases replicas
+ * --wrap=dsdn_gas_price --wrap=dsdn_gas_left --wrap=dsdn_retiring --wrap=dsdn_claim_refusal --wrap=dsdn_claim_due */
+/* The exact moments at which a node beats, collects and renews its pin
  * (docs/reference/node.md). */
 #include "tests/support/placement_world.h"
 
 #include "roles/book/queries.h"
-#include "roles/duties/handover.h"
+#include "roles/duties/retire.h"
 #include "roles/duties/retire.h"
 #include "roles/gas/queries.h"
+#include "roles/protocol.h"
 #include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
@@ -33,7 +30,7 @@ static struct dsdn_node_view view;
 static struct task task;
 static struct answers {
     uint64_t beat_ms, reward, gas_price, gas;
-    uint32_t events, target, block;
+    uint32_t events, block;
     dsdn_outcome refusal;
     bool retiring;
 } t;
@@ -43,17 +40,9 @@ ANSWER(dsdn_outcome, dsdn_collect_refusal, 0, STATE, const uint8_t id[32], uint6
 ANSWER(struct dsdn_collection, dsdn_collection_of,
        ((struct dsdn_collection){.reward = t.reward, .events = t.events}), STATE, const uint8_t id[32],
        uint64_t ms)
-ANSWER(dsdn_outcome, dsdn_rent_due, (*reward = t.reward, t.refusal), STATE, const uint8_t owner[32],
-       const uint8_t id[32], uint64_t ms, uint64_t *reward)
-ANSWER(uint64_t, dsdn_rent_earned, t.reward, STATE, const uint8_t owner[32], const uint8_t id[32],
-       uint64_t ms)
 ANSWER(uint64_t, dsdn_gas_price, t.gas_price, STATE)
 ANSWER(uint64_t, dsdn_gas_left, t.gas, STATE, const uint8_t id[32])
 ANSWER(bool, dsdn_retiring, t.retiring, STATE, uint32_t node)
-ANSWER(bool, dsdn_retire_has_target, true, STATE, uint32_t chunk)
-ANSWER(uint32_t, dsdn_handover_next, 0, STATE, uint64_t ms, uint32_t holder, uint8_t cursor[32])
-ANSWER(uint32_t, dsdn_handover_target, t.target, STATE, uint64_t ms, uint32_t chunk, uint32_t holder)
-ANSWER(uint64_t, dsdn_handover_period, 0, STATE)
 ANSWER(dsdn_outcome, dsdn_claim_refusal, t.refusal ? t.refusal + row : 0, STATE, uint32_t row, uint64_t ms)
 ANSWER(struct dsdn_claim_due, dsdn_claim_due,
        ((struct dsdn_claim_due){dsdn_receipt_at(&s, row)->chunk, t.block, 9}), STATE, uint32_t row)
@@ -67,7 +56,7 @@ static int begin(void **unused)
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
     head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
-    head->version = DSDN_PROTOCOL(5, 0, 0);
+    head->version = DSDN_PROTOCOL_NEWEST;
     head->feature_level = 2;
     head->sequence = 9;
     head->time_ms = TIME;
@@ -103,7 +92,6 @@ static void a_contract_brings_a_heartbeat_forward(void **state)
     me->last_seen_ms = t.beat_ms = TIME;
     n->beats.made_ms = NOW;
     UNLESS(dsdn_node_beats(n, &view), t.beat_ms, TIME + 1);
-    UNLESS(dsdn_node_owes_beat(n, &view), head->version, DSDN_PROTOCOL(4, 0, 0));
     UNLESS(dsdn_node_owes_beat(n, &view), me->status, DSDN_NODE_CLOSED);
     view.time_ms = ++t.beat_ms; /* by the local clock alone: half a window after the last one */
     view.now_ms += 100;
@@ -148,7 +136,7 @@ static uint32_t collects(void)
 {
     dsdn_state_settle(&s);
     node_pay_look(n, &view, false);
-    return n->pay.owner_cnt;
+    return n->pay.collection_cnt;
 }
 
 static void a_node_collects_only_while_it_is_healthy(void **state)
@@ -182,133 +170,21 @@ static void a_collection_waits_until_it_is_worth_its_bytes(void **state)
     struct dsdn_row_pot *pot = ROW(pot, ME);
     uint64_t last_ms = TIME - 6 * DAY + 1;
     SETTING(collect_ms) = DAY;
-    n->pay.asked_ms = n->retirement.since_ms = pot->collected_ms = last_ms;
+    n->pay.asked_ms = me->retiring_ms = pot->collected_ms = last_ms;
     t.reward = 24999;
+    t.retiring = true;
     UNLESS(!collects(), t.reward, 25000);
     UNLESS(!collects(), n->subsidy.needs_receipt, true);
     UNLESS(!collects(), head->time_ms, TIME + 1);
     UNLESS(!collects(), n->pay.asked_ms, last_ms + 1);
-    UNLESS(!collects(), n->retirement.since_ms, last_ms + 1);
+    UNLESS(!collects(), me->retiring_ms, last_ms + 1);
     n->options.collect_ms = TIME - last_ms;
     UNLESS(collects(), head->time_ms, TIME - 1);
     n->options.direct = true;
     t.reward = 81920; /* five fees */
     UNLESS(collects(), t.reward, 81919);
-    t.events = OWNERS + 1;
-    for (int i = 0; i < 2; i++, view.now_ms++) assert_true(collects() == OWNERS && node_pay_since(n) == NOW);
-}
-
-static struct dsdn_row_holding *holding(uint8_t owner, uint64_t paid_ms)
-{
-    uint8_t id[64] = {owner};
-    memcpy(id + 32, ME, 32);
-    head->version = DSDN_PROTOCOL(2, 0, 0);
-    struct dsdn_row_holding *h = ROW(holding, id);
-    h->paid_ms = paid_ms;
-    dsdn_state_settle(&s);
-    return h;
-}
-
-static void rent_is_collected_early_if_it_is_large_or_requested(void **state)
-{
-    (void)state;
-    struct dsdn_row_holding *h = holding(0, TIME - DAY);
-    SETTING(claim_ms) = 60 * DAY;
-    SETTING(rent_look_ms) = DAY;
-    t.reward = 190000;
-    UNLESS(collects(), t.reward, 189999);
-    UNLESS(collects(), head->time_ms, TIME - 1);
-    SETTING(rent_look_ms) = 8 * DAY;
-    n->pay.asked_ms = n->retirement.since_ms = n->handover.asked_ms = h->paid_ms = TIME - 8 * DAY + 1;
-    UNLESS(!collects(), head->time_ms, TIME + 1);
-    UNLESS(!collects(), n->pay.asked_ms, h->paid_ms + 1);
-    UNLESS(!collects(), n->retirement.since_ms, h->paid_ms + 1);
-    n->handover.asked_ms++;
-    UNLESS(collects(), n->handover.owner[0], 1);
-    for (int i = 1; i <= OWNERS; i++) holding((uint8_t)i, 0);
-    assert_int_equal(collects(), OWNERS);
-}
-
-static void a_retiring_node_does_not_collect_and_release_at_once(void **state)
-{
-    (void)state;
-    holding(0, 0);
-    n->retirement.since_ms = 1;
-    task.aim = AIM_REPORT;
-    UNLESS(!collects(), n->retirement.since_ms, 0);
-    UNLESS(!collects(), task.aim, AIM_PROVE);
-    UNLESS(!collects(), task.step, STEP_OVER);
-    UNLESS(!collects(), task.code, DSDN_E_IO);
-    assert_true(!collects() && n->pay.unsettled && node_pay_since(n) == UINT64_MAX);
-}
-
-static void a_retiring_node_waits_ten_minutes_for_a_draw(void **state)
-{
-    (void)state;
-    struct dsdn_row_receipt *r = ROW(receipt, ID(1));
-    head->version = DSDN_PROTOCOL(2, 0, 0);
-    memcpy(r->node, ME, 32);
-    r->made_ms = TIME - 599999;
-    n->retirement.since_ms = 1;
-    UNLESS(!collects() && n->pay.unsettled, head->time_ms, TIME + 1);
-}
-
-/* ---- releases before protocol 3.0.0 ---- */
-
-static bool hands_over(bool collected)
-{
-    n->handover.asked_ms = collected;
-    node_handover_look(n, &view);
-    return n->handover.due;
-}
-
-static void a_handover_forfeits_at_most_an_hour_of_rent(void **state)
-{
-    (void)state;
-    struct dsdn_row_holding *h = holding(0, TIME - HOUR);
-    world_chunk(&s, ID(1), ID(2), 1);
-    n->handover.cursor[0] = 2;
-    UNLESS(hands_over(false), task.chunk[0], 2);
-    UNLESS(hands_over(true), t.target, DSDN_NO_ROW);
-    UNLESS(hands_over(true), n->handover.cursor[0], 3);
-    h->paid_ms--;
-    UNLESS(!hands_over(false), t.reward, 0);
-    SETTING(receipt_min) = 2;
-    UNLESS(hands_over(false), t.reward, 2);
-
-    struct dsdn_row_chunk *k = dsdn_chunk_edit(&s, 0);
-    n->retirement = (struct retirement){.since_ms = TIME - HOUR, .releases = 9};
-    UNLESS(node_retire_releases(n, &s, 0), k->suspects_cnt, DSDN_SUSPECT_MAX);
-    UNLESS(node_retire_releases(n, &s, 0), head->time_ms, TIME + 1);
-    UNLESS(node_retire_releases(n, &s, 0), n->bundle, task.chunk);
-    n->retirement.releases = 1, head->feature_level = 1,
-    head->time_ms++; /* there is no rent to collect first */
-    assert_true(node_retire_releases(n, &s, 0) && !n->retirement.releases);
-}
-
-static uint64_t new_expiry(void)
-{
-    node_retire_look(n, &view);
-    return n->retirement.not_after;
-}
-
-static void a_certificate_is_changed_only_with_enough_lead(void **state)
-{
-    (void)state;
-    head->version = DSDN_PROTOCOL(2, 0, 0);
-    me->binding_expiry = TIME + 2001;
-    UNLESS(new_expiry(), me->binding_expiry, TIME + 2000);
-    t.retiring = true;
-    n->retirement.tries = 10;
-    me->tls_not_after = TIME + (2000 << 9) + 1;
-    assert_int_equal(new_expiry(), TIME + (2000 << 9));
-    UNLESS(new_expiry(), me->tls_not_after, me->tls_not_after - 1);
-    me->status = DSDN_NODE_QUARANTINED;
-    UNLESS(new_expiry(), me->status, DSDN_NODE_BANNED);
-    UNLESS(new_expiry(), n->bundle, task.chunk);
-    assert_true(new_expiry() &&
-                node_retire_put(n, &view, &(struct saying){.n = n, .v = &view, .rc = DSDN_E_AGAIN}));
-    assert_true(n->retirement.tries == 11 && !n->retirement.not_after);
+    t.events = COLLECTIONS + 1;
+    for (int i = 0; i < 2; i++, view.now_ms++) assert_true(collects() == COLLECTIONS && node_pay_since(n) == NOW);
 }
 
 /* ---- pins ---- */
@@ -328,13 +204,10 @@ static void a_pin_is_repeated_after_growing_pauses(void **state)
     n->ready = 1, n->jobs = 2;
     t.gas_price = 1, t.gas = 100 + 4 * 34000;
     UNLESS(pins(), t.gas, t.gas - 1);
-    UNLESS(pins(), n->retirement.not_after, 1);
     UNLESS(pins(), me->status, DSDN_NODE_BANNED);
     UNLESS(pins(), ME[0], ME[0] ^ 1);
     UNLESS(pins(), n->bundle, task.chunk);
     UNLESS(pins(), n->options.pins, false);
-    t.retiring = true;
-    UNLESS(pins(), head->version, DSDN_PROTOCOL(2, 0, 0));
     for (int i = 0; i < 9; i++) {
         assert_true(pins() &&
                     node_certificate_put(n, &view, &(struct saying){.n = n, .v = &view, .rc = DSDN_E_AGAIN}));
@@ -353,7 +226,6 @@ static void a_pin_is_repeated_after_growing_pauses(void **state)
 static struct dsdn_row_receipt *receipt(uint8_t id, uint8_t state)
 {
     struct dsdn_row_receipt *r = ROW(receipt, ID(id));
-    head->version = DSDN_PROTOCOL(2, 0, 0);
     memcpy(r->node, ME, 32);
     r->state = state, r->chunk[0] = id, r->leaf_root[0] = 3;
     dsdn_state_settle(&s);
@@ -400,41 +272,6 @@ static void only_a_pausing_claim_gives_up_its_place(void **state)
     assert_int_equal(c[1].receipt[0], 99);
 }
 
-static void a_chosen_interval_is_kept_if_the_rent_covers_the_fees(void **state)
-{
-    holding(0, TIME - DAY), holding(1, TIME - DAY), holding(2, TIME + 1);
-    SETTING(claim_ms) = 60 * DAY;
-    n->options.collect_ms = DAY, n->options.direct = true;
-    t.reward = 3 * 16384 / 2;
-    assert_int_equal(collects(), 2);
-    UNLESS(collects(), head->time_ms, TIME - 1);
-    UNLESS(collects(), t.reward, t.reward - 1);
-    UNLESS(collects(), t.refusal, 5);
-    assert_int_equal(node_pay_since(n), UINT64_MAX);
-    SETTING(claim_ms) = 0, n->options.collect_ms = DSDN_NODE_ASKED, head->time_ms++;
-    assert_false(collects());
-    dsdn_node_collect(n);
-    n->bundle = task.chunk;
-    assert_true(dsdn_node_stale(n) && !collects());
-    n->bundle = NULL;
-    assert_int_equal(collects(), 3);
-    for (int i = 3; i < OWNERS + 2; i++) holding((uint8_t)i, 0);
-    assert_int_equal(collects(), OWNERS);
-}
-
-static void a_handover_waits_for_receipts_and_asks_for_its_rent_once(void **state)
-{
-    struct dsdn_row_holding *h = holding(0, TIME);
-    struct dsdn_row_receipt *r = receipt(1, DSDN_RECEIPT_READY);
-    world_chunk(&s, ID(1), ID(2), 1);
-    n->handover.cursor[0] = 2;
-    UNLESS(hands_over(false) && !n->handover.asked_ms, n->pay.owner_cnt, 1);
-    UNLESS(hands_over(false), r->state, DSDN_RECEIPT_READY - 1);
-    h->paid_ms = 0;
-    UNLESS(!hands_over(false) && n->handover.asked_ms == TIME, n->options.collect_ms, DSDN_NODE_ASKED);
-    assert_false(hands_over(true) || n->handover.asked_ms);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -445,16 +282,9 @@ int main(void)
         TEST(a_heartbeat_about_an_unknown_batch_reveals_a_copy),
         TEST(a_node_collects_only_while_it_is_healthy),
         TEST(a_collection_waits_until_it_is_worth_its_bytes),
-        TEST(rent_is_collected_early_if_it_is_large_or_requested),
-        TEST(a_retiring_node_does_not_collect_and_release_at_once),
-        TEST(a_retiring_node_waits_ten_minutes_for_a_draw),
-        TEST(a_handover_forfeits_at_most_an_hour_of_rent),
-        TEST(a_certificate_is_changed_only_with_enough_lead),
         TEST(a_pin_is_repeated_after_growing_pauses),
         TEST(a_claim_follows_its_draw_and_ends_when_it_would_be_refused),
         TEST(only_a_pausing_claim_gives_up_its_place),
-        TEST(a_chosen_interval_is_kept_if_the_rent_covers_the_fees),
-        TEST(a_handover_waits_for_receipts_and_asks_for_its_rent_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "roles/chain/queries.h"
 #include "roles/duties/game.h"
 #include "roles/game/queries.h"
+#include "roles/protocol.h"
 #include "roles/work/queries.h"
 #include "sinks/node/bond.h"
 #include "sinks/node/private.h"
@@ -53,7 +54,7 @@ static int set_up(void **state)
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
     head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
-    head->version = DSDN_PROTOCOL(3, 0, 0), head->time_ms = NOW;
+    head->version = DSDN_PROTOCOL_NEWEST, head->time_ms = NOW;
     head->feature_level = 2;
     view = (struct dsdn_node_view){.state = &s, .time_ms = NOW, .now_ms = NOW};
     n = dsdn_node_new(
@@ -278,7 +279,7 @@ static void a_seal_covers_the_whole_result(void **state)
 static void an_opening_leaves_room_for_few_tasks(void **state)
 {
     struct errand *e = errand(ERRAND_BENCH, 0);
-    head->version = DSDN_PROTOCOL(5, 0, 0);
+    head->version = DSDN_PROTOCOL_NEWEST;
     e->step = STEP_READY, e->proof = (uint8_t *)strdup("opening"), e->proof_len = 7;
     errand(ERRAND_CHECK, 5)->step = STEP_READY; /* the log has neither of them */
     assert_false(says() || e[0].put || e[1].put);

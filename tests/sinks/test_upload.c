@@ -207,7 +207,7 @@ static void too_few_nodes(void **unused)
     assert_int_equal(next, DSDN_UPLOAD_WAIT);
     dsdn_upload_status(u, &status);
     dsdn_upload_say(&status, NULL, said, sizeof said);
-    assert_string_equal(said, "stored 2 of 3, waiting for a node in a third zone");
+    assert_string_equal(said, "stored 2 of 3, waiting for a node in any zone");
     active_node(n->w, 2, "c");
     n->nodes = 3;
     must(upload_drive(n, u, 50, &next));
@@ -216,7 +216,6 @@ static void too_few_nodes(void **unused)
     dsdn_upload_say(&status, NULL, said, sizeof said);
     assert_string_equal(said, "stored");
     assert_int_equal(status.live, 3);
-    assert_int_equal(status.zones, 3);
     memcpy(n->object, status.object, 32);
     dsdn_upload_free(u);
     check_whole(n);

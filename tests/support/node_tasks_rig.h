@@ -4,6 +4,7 @@
 
 #include "tests/support/placement_world.h"
 
+#include "roles/protocol.h"
 #include "roles/storage/queries.h"
 #include "sinks/node/private.h"
 
@@ -23,7 +24,7 @@ static inline int begin(void **unused)
     dsdn_sign_key_from_seed(&key, ID(7));
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
-    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(2, 0, 0);
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL_NEWEST;
     for (uint32_t i = 0; i < NODES; i++) {
         struct spot spot = spot_of(i, i);
         if (i == ME) memcpy(spot.id, key.public_key, 32);

@@ -362,8 +362,6 @@ static void places_open_only_while_a_veto_stays_costly(void **unused)
 {
     (void)unused;
     open_network(6, 10055000, 4, "VWXYZ");
-    assert_true(!change("max_validators", 6, false) && warned);
-    rig_head()->version = DSDN_PROTOCOL(7, 0, 0);
     assert_true(!change("max_validators", 5, false) && !warned);
     fails(DSDN_E_USAGE, change("max_validators", 6, false), "a stake of 100000 tokens");
     assert_true(!change("max_validators", 6, true) && warned);

@@ -6,6 +6,7 @@
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/codes.h"
+#include "roles/protocol.h"
 
 #include <stdlib.h>
 
@@ -243,8 +244,8 @@ static int check_decision(const struct dsdn_state *s, struct dsdn_proposed event
     if (is_governed && (mode == DSDN_MODE_FULL || (mode == DSDN_MODE_TRANSITION && !dsdn_action_urgent(event))))
         return dsdn_fail(error, DSDN_E_AUTHORITY, "PROPOSAL_NEEDED: in %s mode the founders cannot decide this alone; a validator must propose it",
                          governance_mode_name(mode));
-    if (dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, event.type)].since > dsdn_head(s)->version)
-        return dsdn_fail(error, DSDN_E_USAGE, "the network's protocol version does not have this event");
+    if (dsdn_protocol_require_event(dsdn_head(s)->version, (uint32_t)dsdn_event_find(&dsdn_event_table, event.type), error))
+        return DSDN_E_USAGE;
     /* The checks of a parameter change differ before 3.0.0. */
     dsdn_outcome outcome = is_governed ? dsdn_action_refusal(s, event, dsdn_height_latest(s)) : DSDN_OUTCOME_OK;
     return dsdn_state_v3(s) || outcome == DSDN_PRECONDITION(DSDN_CODE_PROPOSAL_ACTION) ? govern_refused(outcome, error) : DSDN_OK;

@@ -3,6 +3,7 @@
 #include "apps/validator/govern/private.h"
 
 #include "log/key_file.h"
+#include "roles/protocol.h"
 #include "sinks/images/catalog.h"
 #include "views/address.h"
 
@@ -77,9 +78,7 @@ int govern_founder_change(struct govern *g, const char *old_word, const char *ne
     const struct dsdn_state *s = govern_state(g);
     uint8_t old_key[32] = {0}, new_key[32] = {0};
     struct dsdn_ev_founder_changed e = {.old_key = old_key, .new_key = new_key};
-    if (dsdn_head(s)->version < dsdn_event_table.events[dsdn_EVENT_founder_changed].since)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "founders can change only from protocol 7.0.0 on; see `decide upgrade`");
+    if (dsdn_protocol_require_full(dsdn_head(s)->version, error)) return DSDN_E_USAGE;
     if (!dsdn_head(s)->quorum_pct)
         return dsdn_fail(
             error, DSDN_E_USAGE,

@@ -5,6 +5,7 @@
 #include "tests/support/chain_util.h"
 
 #include "log/key_file.h"
+#include "roles/protocol.h"
 #include "services/coordinator/coordinator.h"
 #include "services/host/payer.h"
 #include "tests/services/stubs.h"
@@ -76,7 +77,7 @@ static int set_up(void **unused)
 {
     reset_stubs();
     memset(&t, 0, sizeof t);
-    chain_open(&chain, &(struct chain_options){.version = 4});
+    chain_open(&chain, &(struct chain_options){.version = DSDN_PROTOCOL_NEWEST >> 32});
     chain_set(&chain, "transfer_fee", 20);
     chain_set(&chain, "row_fee", 3);
     chain_set(&chain, "gas_price_min", 1);
@@ -264,12 +265,12 @@ static void it_is_opened_with_growing_pauses(void **unused)
 
 static void a_failure_to_open_is_logged_once(void **unused)
 {
-    static const char *const causes[] = {"pool was made to fail", "no tokens to spend", "older than 4.0.0"};
+    static const char *const causes[] = {"pool was made to fail", "no tokens to spend", "must upgrade to 7.0.0"};
     open_in_log(1, 1);
     for (size_t i = 0; i < COUNT(causes); i++) {
         c.faucet.warned = false;
         t.balance = i ? 126 : 127;
-        if (i == 2) dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(3, 0, 0);
+        if (i == 2) dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(6, 0, 0);
         for (int k = 0; k < 2; k++) {
             fail_call(1, DSDN_E_IO);
             assert_false(opens_after(1000));

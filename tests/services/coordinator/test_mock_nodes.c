@@ -120,7 +120,6 @@ static void a_node_proves_and_drops_but_leaves_what_it_lost(void **unused)
                  {0, DSDN_DUTY_FETCH, 0, false, false, NULL},
                  {0, DSDN_DUTY_DROP, DSDN_DUTY_REASON_SURPLUS, true, false, NULL},
                  {0, DSDN_DUTY_DROP, DSDN_DUTY_REASON_SURPLUS, false, false, "'reason':1}}]"},
-                 {0, DSDN_DUTY_DROP, DSDN_DUTY_REASON_NODE_LEFT, false, true, "'reason':3}}]"},
                  {0, DSDN_DUTY_DROP, DSDN_DUTY_REASON_OBJECT_DELETED, true, false, "'reason':0}}]"}};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

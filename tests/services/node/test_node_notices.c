@@ -8,6 +8,7 @@
 
 #include "roles/authority/repair.h"
 #include "roles/economy/queries.h"
+#include "roles/protocol.h"
 #include "services/host/p2p/reach.h"
 #include "views/reasons.h"
 #include "services/node/private.h"
@@ -55,7 +56,7 @@ static int set_up(void **unused)
     reset_stubs();
     memset(&node, 0, sizeof node);
     return_in_ms = unpaid.receipts = 0;
-    chain_open(&chain, &(struct chain_options){.version = 5});
+    chain_open(&chain, &(struct chain_options){.version = DSDN_PROTOCOL_NEWEST >> 32});
     options = (struct node_options){.offer_price = "2814749.76710656", .computes = 1, .compute_mb = 65536};
     node.options = &options, node.host.lines = *noted_lines();
     return 0;
@@ -110,7 +111,7 @@ static void an_unlisted_operator_is_warned_once(void **unused)
         offer_tell(&node);
         assert_int_equal(count_in(said, "only listed operators"), (i + 2) / 3);
     }
-    assert_lacks(said, "no order book");
+    assert_lacks(said, "must upgrade");
     node.told_seller.offered = 1;
     offer_tell(&node);
     node.told_seller.sold = 1;

@@ -1,5 +1,5 @@
 /* link: --wrap=open --wrap=follower_state --wrap=follower_address --wrap=clock_ticks --wrap=clock_time
- * --wrap=remote_calls --wrap=statvfs --wrap=follower_behind */
+ * --wrap=remote_calls --wrap=statvfs --wrap=follower_behind --wrap=instance_restored */
 /* A service runs for a year without its owner, while its nodes die one after another.  The nodes, their
  * guests and the reducers are real, and the storage network is in memory.  The nodes are stepped only while
  * something happens to them, and the days between pass in the log alone. */
@@ -42,8 +42,16 @@ static struct {
     struct service_listing listing; /* as the owner has left it for gateways */
     struct service_body settings;   /* of the next deployment */
     uint8_t seed[32];
-    uint32_t offers;
+    uint32_t offers, old_starts;
+    bool has_old_guests;
 } t;
+
+/* The guest of an old machine ends its restore without a word about its disk. */
+INSTEAD(int, instance_restored, (struct instance * i, struct dsdn_view reply, struct dsdn_error *why))
+{
+    t.old_starts += t.has_old_guests;
+    return __real_instance_restored(i, t.has_old_guests ? (struct dsdn_view){reply.bytes, 0} : reply, why);
+}
 
 INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 {
@@ -446,6 +454,19 @@ static void a_service_runs_for_a_year_without_its_owner_while_its_nodes_die(void
         assert_true(service_renewal(chain_state(&chain), t.listing.order, place)->bought >= 4 * days / 30);
 }
 
+static void a_service_on_an_old_machine_lasts_through_a_renewal_and_a_takeover(void **unused)
+{
+    (void)unused;
+    t.has_old_guests = true;
+    launch();
+    pass_days(31);
+    assert_true(service_renewal(chain_state(&chain), t.listing.order, 0)->bought >= 1);
+    check_service();
+    const uint32_t starts = t.old_starts;
+    replace(find(SERVICE_SERVING), &machines[2], HOURLY);
+    assert_true(t.old_starts > starts && strstr(logged_text, "its virtual machine is too old"));
+}
+
 /* The nodes keep the description, however long nobody pays, and give it to those that the log then rents. */
 static void a_service_returns_when_its_account_is_refilled(void **unused)
 {
@@ -734,6 +755,7 @@ int main(int argc, char **argv)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_service_runs_for_a_year_without_its_owner_while_its_nodes_die),
+        TEST(a_service_on_an_old_machine_lasts_through_a_renewal_and_a_takeover),
         TEST(a_service_returns_when_its_account_is_refilled),
         TEST(the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket),
         TEST(an_isolated_node_does_not_serve_again_when_it_gives_up_the_log),

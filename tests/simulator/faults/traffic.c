@@ -5,6 +5,7 @@
 
 #include "net/http.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "roles/storage/queries.h"
 #include "tests/simulator/platform/private.h"
 
@@ -126,6 +127,7 @@ static void upload(bool in_bucket)
 
 static bool can_upload(void)
 {
+    if (dsdn_protocol_is_outdated(dsdn_head(observer_state())->version)) return false;
     return world->plan.nodes >= COPIES && world->upload_cnt < UPLOADS_MAX && !uploading();
 }
 
@@ -136,7 +138,7 @@ static void upload_at_random(void)
     if (!world->upload_cnt)
         upload(false);
     else if (world->disturbed && sim_chance(5))
-        upload(dsdn_state_v3(observer_state()) && sim_chance(60));
+        upload(sim_chance(60));
 }
 
 bool traffic_timed_upload(struct attempt *a)

@@ -107,6 +107,8 @@ uint64_t protocol_of(uint32_t version);
 void network_schedule_upgrade(const struct dsdn_state *s, uint64_t protocol, uint64_t height);
 /* The same for version 1 of any short event. */
 void network_force_event(const struct dsdn_state *s, uint32_t event, const void *fields);
+/* Schedules the newest protocol, and waits until the coordinator has activated it. */
+void network_upgrade(void);
 
 /* ---- daemons ---- */
 

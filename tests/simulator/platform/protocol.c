@@ -32,6 +32,12 @@ void network_schedule_upgrade(const struct dsdn_state *s, uint64_t protocol, uin
     network_force_event(s, dsdn_EVENT_upgrade_scheduled, &e);
 }
 
+void network_upgrade(void)
+{
+    network_schedule_upgrade(daemon_state(network.coordinator), protocol_of(0), celestia.height + 10);
+    SIM_AWAIT(dsdn_head(daemon_state(network.coordinator))->version == protocol_of(0), 10 * MINUTE);
+}
+
 void network_force_event(const struct dsdn_state *s, uint32_t event, const void *fields)
 {
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];

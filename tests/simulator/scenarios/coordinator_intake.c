@@ -430,9 +430,11 @@ SCENARIO(faucet_opens_with_its_terms, 1)
     HAS("{'code':'NO_FAUCET'}");
     network_end();
 
-    create_faucet(seed, 3, 0, 0); /* the last protocol without faucets */
+    create_faucet(seed, 6, 0, 0);
     start();
     sim_run(MINUTE);
-    LOGGED(network.coordinator, "older than 4.0.0", 1);
+    LOGGED(network.coordinator, "must upgrade to 7.0.0", 1);
+    GET(422, "/faucet/%s", address_of(1));
+    HAS("{'code':'TYPE_DISABLED'}");
     network_end();
 }

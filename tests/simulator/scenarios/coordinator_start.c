@@ -90,16 +90,12 @@ static void options_must_fit_the_profile(void)
     o.accounts = profiled.accounts;
     refuse_init(o, "--account needs --feature-level");
     o = plain;
-    o.level = 2;
-    o.protocol = DSDN_PROTOCOL(1, 0, 0);
-    refuse_init(o, "needs protocol version 2");
+    o.protocol = DSDN_PROTOCOL(6, 0, 0);
+    refuse_init(o, "a new network needs protocol 7.0.0");
     o = profiled;
     o.profile = "mainnet";
     o.faucet = true;
     refuse_init(o, "--faucet needs --profile");
-    o = profiled;
-    o.protocol = DSDN_PROTOCOL(3, 0, 0);
-    refuse_init(o, "4.0.0 or later");
     o = profiled;
     o.level = 0;
     refuse_init(o, "--profile needs --feature-level");
@@ -108,7 +104,6 @@ static void options_must_fit_the_profile(void)
     refuse_init(o, "needs --chain-id");
     o = profiled;
     o.faucet = true;
-    o.protocol = DSDN_PROTOCOL(4, 0, 0);
     SIM_CHECK(init(o)->feature_level == 2, "a profile has another feature level");
     o = profiled;
     o.profile = "mainnet";

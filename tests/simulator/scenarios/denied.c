@@ -98,12 +98,12 @@ static bool has_given_up(uint32_t i)
     return true;
 }
 
-static void give_up_an_owner(uint64_t seed, uint32_t version, bool erases)
+static void give_up_an_owner(uint64_t seed, bool erases)
 {
     enum { EARLY = 4, FILES = 7 };
-    struct test_file files[FILES] = {{.copies = version >= 3 && !erases ? 1 : 2}};
-    if (version >= 3) files[1] = files[EARLY] = (struct test_file){.size = 1100000, .data = 2, .parity = 1};
-    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .version = version});
+    struct test_file files[FILES] = {{.copies = erases ? 2 : 1}};
+    files[1] = files[EARLY] = (struct test_file){.size = 1100000, .data = 2, .parity = 1};
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1});
     network_start();
     put_files(files, 0, EARLY);
     uint32_t refuser = 0, first = dsdn_query_chunk(state(), object_row(0, files), 0);
@@ -123,12 +123,7 @@ static void give_up_an_owner(uint64_t seed, uint32_t version, bool erases)
 
 SCENARIO(denied_owner, 2)
 {
-    give_up_an_owner(seed, newest_version(), seed % 2);
-}
-
-SCENARIO(denied_owner_under_old_protocols, 4)
-{
-    give_up_an_owner(seed, seed & 2 ? 2 : 5, seed % 2);
+    give_up_an_owner(seed, seed % 2);
 }
 
 /* Paid reads make the coordinator probe by reading whole leaves. */

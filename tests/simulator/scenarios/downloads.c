@@ -16,7 +16,6 @@ SCENARIO(paid_downloads, 1)
     network_create(
         seed, (struct network_plan){.nodes = 1,
                                     .users = 1,
-                                    .version = 6,
                                     .parameters = "fork_window=20 ring_wait_ms=0 network_price=20000000"});
     network_start();
     struct user *user = network.users[0];

@@ -240,14 +240,6 @@ SCENARIO(erasure_large_file, 0)
     long_pieces(seed, 100000000);
 }
 
-SCENARIO(erasure_needs_protocol_3, 1)
-{
-    network_create(seed, (struct network_plan){.version = 2, .nodes = 2, .users = 1});
-    network_start();
-    check_refused((struct test_file){.name = "file", .size = 10, .data = 1, .parity = 1}, DSDN_E_USAGE, "needs protocol 3.0.0");
-    network_end();
-}
-
 static int action_submit(struct dsdn *client, void *json, struct dsdn_error *error)
 {
     return dsdn_submit_events(client, json, strlen(json), NULL, error);

@@ -183,14 +183,14 @@ SCENARIO(lazy_erasure, 1)
     network_end();
 }
 
-SCENARIO(lazy_after_upgrade, 1)
+SCENARIO(lazy_repair_is_advised_after_an_upgrade, 1)
 {
-    start_with_file(seed, (struct network_plan){.nodes = 4, .version = 5, .profile = "mainnet"}, 5000, 3);
+    network_create(seed, (struct network_plan){.version = 5, .profile = "mainnet", .parameters = "leave_ms=1200000"});
+    network_start();
     const struct machine *m = network.coordinator->machine;
     SIM_CHECK(!machine_logged(m, "is still"), "the advice came early");
-    network_schedule_upgrade(state(), protocol_of(6), celestia.height + 100);
-    machine_lose_power(holder(0)->machine);
-    SIM_AWAIT(chunk()->suspects_cnt && chunk()->live_cnt == 3, 35 * MINUTE);
+    network_upgrade();
+    sim_run(MINUTE);
     SIM_CHECK(machine_logged(m, "leave_ms is still 1200000") == 1 &&
                   machine_logged(m, "subsidy_cap_bps is still 0") == 1,
               "no advice");

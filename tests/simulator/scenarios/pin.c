@@ -23,10 +23,10 @@ static void restart(struct daemon *node)
     daemon_start(node);
 }
 
-static void rotate(uint64_t seed, uint32_t version)
+SCENARIO(certificate_rotation, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 100000};
-    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .version = version});
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1});
     network_start();
     struct daemon *node = network.nodes[0], *other = network.nodes[1];
     uint64_t registered = not_after(other);
@@ -38,13 +38,7 @@ static void rotate(uint64_t seed, uint32_t version)
     sim_run(15 * MINUTE);
     SIM_CHECK(not_after(node) == pinned && not_after(other) == registered, "a node that is pinned rotated its certificate");
 
-    USER_DOES(network.operator, action_retire, node); /* under version 2, with an expired certificate */
+    USER_DOES(network.operator, action_retire, node);
     USER_DOES(network.users[0], action_get, &file);
     network_end();
-}
-
-SCENARIO(certificate_rotation, 1)
-{
-    rotate(seed, 0);
-    rotate(seed, 2); /* there a node retires by letting its certificate expire */
 }

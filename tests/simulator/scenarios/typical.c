@@ -92,7 +92,7 @@ static void play(uint64_t seed, struct load load)
     struct tally real = {.batches = 0};
     struct dsdn_genesis genesis;
     uploaded = 0;
-    network_create(seed, (struct network_plan){.version = DSDN_SHAPE_PROTOCOL >> 32, .validators = 3, .nodes = load.nodes, .users = load.users});
+    network_create(seed, (struct network_plan){.validators = 3, .nodes = load.nodes, .users = load.users});
     network_start();
     sim_set_idle(5 * SECOND);
     for (uint64_t end = sim.now_ms + load.length_ms; sim.now_ms < end; sim_run(load.pause_ms))

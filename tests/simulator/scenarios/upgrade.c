@@ -1,33 +1,14 @@
-/* upgrade.c: running networks move to protocol 3.0.0, and its rules about the sequencer. */
+/* upgrade.c: outdated networks move to the newest protocol, and a sequencer is dismissed. */
 #include "tests/simulator/scenario.h"
 
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/events.h"
-#include "roles/receipts/queries.h"
 #include "statemachine/clock.h"
 
 static const struct dsdn_state *state(void)
 {
     return daemon_state(network.coordinator);
-}
-
-static uint64_t receipts_paid(void)
-{
-    const struct dsdn_table *t = &state()->tables[dsdn_TABLE_earning];
-    uint64_t cnt = 0;
-    for (uint32_t row = 0; row < t->row_end; row++)
-        if (dsdn_table_live(t, row)) cnt += dsdn_earning_at(state(), row)->receipts;
-    return cnt;
-}
-
-static uint32_t receipts_unclaimed(void)
-{
-    const struct dsdn_table *t = &state()->tables[dsdn_TABLE_receipt];
-    uint32_t cnt = 0;
-    for (uint32_t row = 0; row < t->row_end; row++)
-        cnt += dsdn_table_live(t, row) && dsdn_receipt_at(state(), row)->state <= DSDN_RECEIPT_READY;
-    return cnt;
 }
 
 static void check_nodes_unharmed(void)
@@ -52,27 +33,31 @@ static void pass(uint64_t ms)
     sim_set_idle(SECOND);
 }
 
-/* The nodes are down from the moment when one has a receipt until 3.0.0 is active, so that the receipt is open then. */
+static int put_in_vain(struct dsdn *client, void *file, struct dsdn_error *error)
+{
+    SIM_CHECK(action_put(client, file, error) && strstr(error->message, "must upgrade to 7.0.0"), "an upload: %s", error->message);
+    return DSDN_OK;
+}
+
+/* The daemons run for a while on the outdated network, and then take files. */
+static void upgrade_and_store(uint64_t seed, uint32_t version, struct test_file *file)
+{
+    network_create(seed, (struct network_plan){.version = version, .nodes = 4, .users = 1, .parameters = version > 1 ? "receipt_min=1" : NULL});
+    network_start();
+    USER_DOES(network.users[0], put_in_vain, file);
+    pass(6 * HOUR);
+    check_nodes_unharmed();
+    SIM_CHECK(dsdn_head(state())->event_count < 100, "a program keeps submitting events that the old protocol refuses");
+    network_upgrade();
+    pass(HOUR);
+    USER_DOES(network.users[0], action_put, file);
+    USER_DOES(network.users[0], action_get, file);
+}
+
 SCENARIO(upgrade_from_version_2, 1)
 {
-    struct test_file old = {.name = "old", .seed = seed, .size = 900000}, new = {.name = "new", .seed = seed + 1, .size = 300000};
-    network_create(seed, (struct network_plan){.version = 2, .nodes = 4, .users = 1, .parameters = "receipt_min=1 rent_look_ms=3600000"});
-    network_start();
-    USER_DOES(network.users[0], action_put, &old);
-    sim_set_idle(MINUTE);
-    for (uint64_t begun_ms = sim.now_ms; !receipts_unclaimed(); sim_run(3 * SECOND))
-        SIM_CHECK(sim.now_ms - begun_ms < DAY, "no node collects its rent");
-    for (uint32_t i = 0; i < network.node_cnt; i++) daemon_kill(network.nodes[i]);
-    sim_set_idle(SECOND);
-    network_schedule_upgrade(state(), protocol_of(3), celestia.height + 10);
-    SIM_AWAIT(dsdn_state_v3(state()), 5 * MINUTE);
-    SIM_CHECK(receipts_unclaimed(), "no receipt is open at the activation");
-    uint64_t paid = receipts_paid() + receipts_unclaimed();
-    network_start();
-    SIM_AWAIT(receipts_paid() >= paid, HOUR);
-    USER_DOES(network.users[0], action_get, &old);
-    USER_DOES(network.users[0], action_put, &new);
-
+    struct test_file file = {.name = "file", .seed = seed, .size = 900000};
+    upgrade_and_store(seed, 2, &file);
     pass(12 * HOUR);
     SIM_CHECK(!dsdn_head(state())->outage_ms, "an idle network has had an outage");
     celestia.halted = true;
@@ -80,23 +65,16 @@ SCENARIO(upgrade_from_version_2, 1)
     celestia.halted = false;
     pass(DAY);
     SIM_CHECK(dsdn_head(state())->outage_ms > 29 * HOUR, "the fair clock counted the outage");
-    USER_DOES(network.users[0], action_get, &old);
-    USER_DOES(network.users[0], action_get, &new);
+    USER_DOES(network.users[0], action_get, &file);
     check_nodes_unharmed();
-    SIM_CHECK(dsdn_head(state())->event_count < 2000, "a program keeps submitting events that 3.0.0 refuses");
+    SIM_CHECK(dsdn_head(state())->event_count < 2000, "a program keeps submitting events that the new protocol refuses");
     network_end();
 }
 
 SCENARIO(upgrade_from_version_1, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 300000};
-    network_create(seed, (struct network_plan){.version = 1, .nodes = 4, .users = 1});
-    network_start();
-    network_schedule_upgrade(state(), protocol_of(3), celestia.height + 10);
-    SIM_AWAIT(dsdn_state_v3(state()), 5 * MINUTE);
-    pass(HOUR);
-    USER_DOES(network.users[0], action_put, &file);
-    USER_DOES(network.users[0], action_get, &file);
+    upgrade_and_store(seed, 1, &file);
     check_nodes_unharmed();
     network_end();
 }

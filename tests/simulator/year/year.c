@@ -10,8 +10,6 @@
 #define TIMELY_CHECKPOINTS "attest_every=1000"
 /* Unpaid files must expire within a fortnight. */
 #define WEEK_OF_GRACE "rent_grace_ms=604800000"
-/* The network starts with the previous protocol, and upgrades when every user has stored files. */
-#define UPGRADE_MS (36 * HOUR)
 
 /* How late the timers of idle daemons are.  After an incident they are punctual enough for failure detection to keep its
  * real pace.  Otherwise empty batches and probes are ten to twenty times rarer than in reality, which makes the run fast. */
@@ -32,9 +30,6 @@ static void step(void)
     sim_run(sim_between(MINUTE, 3 * MINUTE));
     incidents_step();
     watch_step();
-    SIM_CHECK(sim.now_ms < UPGRADE_MS + DAY ||
-                  dsdn_head(daemon_state(network.nodes[0]))->version == protocol_of(0),
-              "the network has not upgraded");
 }
 
 static void live(uint64_t seed, uint64_t span_ms, uint32_t keep_log_days)
@@ -53,8 +48,7 @@ static void live(uint64_t seed, uint64_t span_ms, uint32_t keep_log_days)
     for (uint32_t i = 0; i < sim.machine_cnt; i++) sim.machines[i]->clock_offset_ms = (int64_t)sim_random(2000) - 1000;
     watch_begin();
     network_start();
-    network_schedule_upgrade(daemon_state(network.coordinator), protocol_of(0),
-                             UPGRADE_MS / CELESTIA_BLOCK_MS);
+    network_upgrade();
     celestia.late_percent = 2;
     celestia.lost_percent = celestia.unanswered_percent = 1;
     incidents_begin(span_ms);
