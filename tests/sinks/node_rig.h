@@ -378,7 +378,8 @@ static inline struct net *net_new(uint64_t seed)
     struct net *net = calloc(1, sizeof *net);
     net->sim = sim_new(seed);
     net->rf = RF;
-    net->w = world_with((struct world_options){.version = net_major, .parameter = {"proof_rest_ms", 0}}); /* anybody may ask at any time */
+    net->w = world_with((struct world_options){
+        .version = net_major, .parameter = {"proof_rest_ms", 0}}); /* anybody may ask at any time */
     net->authority = dsdn_authority_new(&(struct dsdn_authority_options){.assignment_ms = 600000});
     for (int i = 0; i < HOSTS; i++) {
         static const char *const zones[] = {"a", "b", "c"};

@@ -1,4 +1,5 @@
-/* Protocol 2.0.0 removes the replicas of a deregistered node at once.  Such a network still gets its chunks back. */
+/* Protocol 2.0.0 removes the replicas of a deregistered node at once.  Such a network still gets its chunks
+ * back. */
 #include "tests/sinks/node_rig.h"
 
 /* A network with stored chunks, in which the holders of the first chunk are to leave. */

@@ -73,7 +73,8 @@ static void changes_are_logged_once(void **state)
     t.options = (struct node_options){.host.data = t.dir.text, SELLER};
     start();
     look();
-    assert_true(logged_has("no slots are offered: this network must upgrade") && !logged("registered to run"));
+    assert_true(logged_has("no slots are offered: this network must upgrade") &&
+                !logged("registered to run"));
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &worker));
     look();
     assert_true(!logged_has("order book") && logged("WebAssembly and Linux programs: 16 at a time"));
