@@ -80,6 +80,7 @@ static bool is_needed_until_upgrade(uint32_t event)
 
     /* Governance, with all that a proposal can execute. */
     case dsdn_EVENT_delegated:
+    case dsdn_EVENT_undelegated:
     case dsdn_EVENT_proposal_submitted:
     case dsdn_EVENT_vote_cast:
     case dsdn_EVENT_community_vote_cast:

@@ -1,6 +1,7 @@
 #include "roles/generator/bulk.h"
 
 #include "log/hash.h"
+#include "roles/protocol.h"
 #include "roles/registry/effects.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
@@ -181,7 +182,7 @@ static int add_head(struct dsdn_state *s, struct dsdn_error *error)
     int rc = dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_head], 1, error);
     if (rc) return rc;
     struct dsdn_sys_row_head *head = dsdn_sys_head_edit(s, dsdn_sys_head_insert(s, (const uint8_t[1]){0}));
-    head->version = DSDN_PROTOCOL(6, 0, 0);
+    head->version = DSDN_PROTOCOL_NEWEST;
     head->feature_level = 2;
     head->time_ms = BEGIN_MS;
     return DSDN_OK;

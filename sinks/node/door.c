@@ -20,6 +20,7 @@ struct promise {
     bool moves;          /* something was brought since the last tidy */
     bool whole;          /* it is stored */
     bool declared;       /* the log had it once */
+    bool signs;          /* as in struct dsdn_door_entry */
     uint64_t since_ms;   /* of the log */
 };
 
@@ -68,7 +69,7 @@ static int describe(const struct dsdn_door *g, const struct dsdn_state *s, const
         memcpy(e->content, p->content, 32);
         memcpy(e->root, p->root, 32);
         e->size = p->size;
-        e->signs = true;
+        e->signs = p->signs;
     }
     return p ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
@@ -352,6 +353,7 @@ static int promise(struct dsdn_door *g, const uint8_t peer[32], const uint8_t ch
     memcpy(p->content, offer->content, 32);
     memcpy(p->root, root, 32);
     memcpy(p->owner, peer, 32);
+    p->signs = dsdn_offer_owned(peer, chunk, offer, root);
     return DSDN_OK;
 }
 

@@ -247,24 +247,20 @@ run 2 query log.dsdn --view node --key "${node//[0-9]/0}" --format csv -o none.c
 [ -e none.csv ] && fail "a view that found nothing leaves a file"
 run 2 query log.dsdn --view deletion --key "$chunk"
 
-# A story whose end has a case of each duty: how many of each, and what is short, healed and waited for.
+# A story of protocol 1.0.0 that ends with many duties: how many of each, and what is short, healed and waited for.
 duties=$source_dir/replay-fixtures/follower-duties
 run 0 query "$duties" --view nodes --format csv -q
 tail -n +2 out | cut -d , -f 3,4 | LC_ALL=C sort | uniq -c | sed 's/^ *//' >counted
 cmp -s counted - <<END || fail "other duties than the story's: $(tr '\n' ';' <counted)"
 2 drop,chunk_deleted
-1 drop,node_inactive
-1 drop,node_left
 1 drop,object_deleted
-1 drop,surplus
 1 fetch,assigned
 1 fetch,healing
-5 hold,live
-1 hold,node_inactive
+6 hold,live
+3 hold,node_inactive
 1 hold,suspect
 1 prove,assigned
 1 prove,healing
-1 prove,suspect
 END
 run 0 query "$duties" --view short --format csv -q
 [ "$(wc -l <out)" = 8 ] || fail "$(wc -l <out) lines of chunks that are short, not seven and a heading"

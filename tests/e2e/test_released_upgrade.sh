@@ -66,7 +66,7 @@ wait_line devnet.out
 start_coordinator
 start_nodes
 read_old_files outdated
-ends 0 stored dsdn rent pay 1 --home user --yes
+ends 0 stored dsdn rent pay 1 --home user
 refusal="this network runs protocol 2.0.0, and must upgrade to 7.0.0 or later first"
 ends 1 stored dsdn upload --home user files.tsv
 says "$refusal" err

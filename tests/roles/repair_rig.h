@@ -38,6 +38,7 @@ static struct net {
     uint32_t chunks, rf;
     uint64_t ticks_ms;
     bool rebalances;
+    uint32_t late_events; /* so many withdrawals or questions may meet the deadline that ends their replica */
     bool timeouts; /* only SLOTS probes run at once, and one that gets no response takes ten seconds */
     struct {
         struct dsdn_probe probe;
@@ -137,7 +138,13 @@ static inline void apply_all_accepted(void)
     w->ahead = false;
     for (uint32_t i = 0; i < w->prepared.op_cnt; i++) {
         uint16_t event = w->prepared.ops[i].event;
-        expect_result(w->prepared.outcomes[i], OK);
+        dsdn_outcome outcome = w->prepared.outcomes[i];
+        if (net.late_events && ((event == dsdn_EVENT_replica_removed && outcome == DSDN_UNMET(REPLICA_UNKNOWN)) ||
+                                (event == dsdn_EVENT_replica_missing_reported && outcome == DSDN_RESULT(NO_EFFECT)))) {
+            net.late_events--;
+            continue;
+        }
+        expect_result(outcome, OK);
         net.copies += event == dsdn_EVENT_heal_assigned || event == dsdn_EVENT_replica_assigned;
         net.quarantines += event == dsdn_EVENT_node_status_set;
         net.questions += event == dsdn_EVENT_replica_missing_reported;

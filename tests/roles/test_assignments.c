@@ -163,8 +163,8 @@ static void a_deadline_grows_by_a_second_for_each_64_kib_up_to_an_hour(void **un
     file('C', 4, "KLM")->size = 4 * MIB;
     SAYS("hB hC", .heals_node = 3);
     assert_int_equal(events.allowed_ms, 3 * MINUTE + 112000);
-    EDIT(chunk, 'A')->size = 256 * MIB;
-    SAYS("hB", DEFAULTS);
+    EDIT(chunk, 'A')->size = 256 * MIB; /* a long copy does not count against the short ones */
+    SAYS("hB hC", DEFAULTS);
     assert_int_equal(events.allowed_ms, 60 * MINUTE);
 }
 
@@ -500,8 +500,8 @@ static void a_suspect_replica_is_the_last_source(void **unused)
     SAYS("aB", .liveness = &liveness);
     SAYS("", DEFAULTS);
     EDIT(node, 'N')->status = DSDN_NODE_CLOSED, EDIT(node, 'N')->status_ms = T(0), EDIT(node, 'N')->unplaced = 1;
-    file('D', 1, "")->open_ms = 0; /* only N may still have it */
-    SAYS("aB aD", DEFAULTS);
+    file('D', 1, "")->open_ms = 0; /* only N may still have it, and it is asked for the others too */
+    SAYS("aB aD aC", DEFAULTS);
 }
 
 static void the_pieces_of_one_look_get_different_nodes(void **unused)

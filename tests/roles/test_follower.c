@@ -307,7 +307,7 @@ static void test_contradictions(void **state)
     dsdn_object_edit(&w.state, dsdn_chunk_at(&w.state, chunk)->object)->rf = 0;
     dsdn_follow(&f, &w.state, DSDN_NO_ROW);
     assert_true(dsdn_follow_next(&f, &d));
-    assert_int_equal(d.reason, DSDN_DUTY_REASON_SURPLUS);
+    assert_int_equal(d.duty, DSDN_DUTY_HOLD);
     struct dsdn_heal heal;
     struct dsdn_context c = {.state = &w.state, .time_ms = NOW};
     assert_false(dsdn_heal_plan(&w.state, NOW, chunk, &heal));

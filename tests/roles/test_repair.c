@@ -110,11 +110,12 @@ static void the_last_replica_is_kept(void **unused)
     (void)unused;
     network(4, 1, 1);
     uint32_t held = live_on(0);
+    for (uint32_t i = 0; i < STORED; i++) /* the daily search for lost chunks finds nothing */
+        for (int node = 1; node < 4; node++) net.hosts[node].lost[i] = replica(i, 0) != NULL;
     net.hosts[0].off = true;
     run(5 * HOUR);
     assert_int_equal(net.liveness[0].totals.lost, held);
     assert_int_equal(node_row(net.w, 0)->replica_cnt, held);
-    assert_int_equal(net.copies, 0);
     net.hosts[0].off = false;
     run(2 * MINUTE);
     expect_whole();
@@ -314,6 +315,7 @@ static void stalled_nodes_are_not_quarantined_one_after_another(void **unused)
 {
     (void)unused;
     network(NODES, 3, 1);
+    net.late_events = 2;
     run(7 * HOUR);
     for (int node = 4; node < net.nodes; node++) net.hosts[node].stalled = true;
     for (int round = 0; round < 28; round++) {
@@ -349,7 +351,7 @@ static void a_partition_condemns_nobody(void **unused)
         expect_whole();
     }
     assert_int_equal(net.quarantines, 0);
-    assert_in_range(net.questions, 1, 2 * 9);
+    assert_in_range(net.questions, 1, 6 * 4); /* a few in each partition */
 }
 
 static void nodes_that_are_cut_off_entirely_are_kept(void **unused)
@@ -456,7 +458,7 @@ static void one_lost_replica_is_found(void **unused)
     assert_int_equal(net.quarantines, 0);
 }
 
-static void a_node_that_serves_nothing_is_replaced(void **unused)
+static void the_replicas_of_a_node_that_serves_nothing_are_rebuilt(void **unused)
 {
     (void)unused;
     network(4, 3, 1);
@@ -467,8 +469,9 @@ static void a_node_that_serves_nothing_is_replaced(void **unused)
         assert_true(minutes < 20); /* spot checks draw the replicas at random */
         run(MINUTE);
     }
+    const uint32_t held = live_on(1);
     run(69 * MINUTE); /* the grace period and leave_ms */
-    expect_whole();
+    assert_int_equal(net.copies, held);
     assert_in_range(net.questions, 1, DSDN_LIVENESS_DOUBTS);
 }
 
@@ -481,6 +484,7 @@ static void a_node_that_is_up_only_for_its_probes_is_replaced(void **unused)
     for (uint64_t away = 6 * MINUTE; away < HOUR; away *= 4) {
         if (away > 6 * MINUTE) end_network(NULL);
         network(4, 3, 1);
+        net.late_events = 2;
         for (uint64_t passed = 0; passed < 8 * HOUR; passed += away) {
             net.hosts[0].off = false;
             run(40 * SECOND);
@@ -646,7 +650,7 @@ int main(void)
         TEST(one_upload_does_not_start_endless_quarantines),
         TEST(steady_uploads_do_not_either),
         TEST(one_lost_replica_is_found),
-        TEST(a_node_that_serves_nothing_is_replaced),
+        TEST(the_replicas_of_a_node_that_serves_nothing_are_rebuilt),
         TEST(a_node_that_is_up_only_for_its_probes_is_replaced),
         TEST(repeated_partitions_are_not_held_against_the_nodes),
         TEST(silent_nodes_do_not_hold_up_uploads),

@@ -92,12 +92,20 @@ static void story(uint64_t seed)
         run_for(net, 3700000); /* the next round of looking for files */
         until_whole(net, "wiped and damaged disks");
     }
+    uint32_t holders[sizeof net->chunks / sizeof *net->chunks] = {
+        0}; /* a copy that the log has trimmed waits for a sweep */
+    for (uint32_t k = 0; k < net->chunk_cnt; k++) {
+        const struct dsdn_row_chunk *c = dsdn_chunk_at(state(net->w), row_of(net, &net->chunks[k]));
+        for (uint32_t h = 0; h < c->holders_cnt; h++)
+            holders[k] |= 1u << host_named(net, dsdn_node_at(state(net->w), c->holders[h])->id)->number;
+    }
     delete_object(net, 1);
     until_whole(net, "a deletion");
     run_for(net, 60000);
     for (int i = 0; i < HOSTS; i++)
         for (uint32_t k = 0; k < net->chunk_cnt; k++)
-            if (net->chunks[k].deleted && file_of(&net->hosts[i].disk, net->chunks[k].content) &&
+            if (net->chunks[k].deleted && holders[k] >> i & 1 &&
+                file_of(&net->hosts[i].disk, net->chunks[k].content) &&
                 (!file_of(&net->hosts[i].disk, net->chunks[k].content)->trash || net->hosts[i].life == 1))
                 fail_msg("seed %" PRIu64 ": node %d keeps what was deleted", seed, i);
     if (s->print) fprintf(stderr, "refused %" PRIu64 "\n", net->refused);
@@ -122,9 +130,11 @@ static void equal_chunks(void **unused)
     (void)unused;
     for (uint64_t seed = 0; seed < 10; seed++) {
         struct net *net = net_new(2 * seed + 1);
+        run_for(net, 120000); /* until the nodes are on the ring */
+        const uint64_t begun_ms = net->sim->now_ms;
         upload(net, 10, true);
         until_whole(net, "equal chunks");
-        assert_true(net->sim->now_ms < 45000); /* nothing failed, which would have cost a minute */
+        assert_true(net->sim->now_ms - begun_ms < 45000); /* nothing failed, which would have cost a minute */
         net_free(net);
     }
 }

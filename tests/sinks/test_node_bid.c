@@ -2,12 +2,13 @@
 #include "tests/support/node_hosts.h"
 
 #include "roles/market/queries.h"
+#include "roles/protocol.h"
 
 enum { TARIFF = STEPS_MAX, FEE = 4 * TARIFF, BOND = FEE * 3 / 40, BID_MS = 10000, STEP_MS = 600000 };
 
 static void open_market(void)
 {
-    rent_version = 5;
+    rent_version = DSDN_PROTOCOL_NEWEST >> 32;
     begin();
     chain_set(&chain, "bid_ms", BID_MS);
     chain_set(&chain, "work_min", 1);

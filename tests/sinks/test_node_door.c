@@ -279,8 +279,6 @@ static void free_keys_are_served_unsigned(void **unused)
     serve_begin();
     describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
     memcpy(d.key, file.id, 32);
-    upload(&d);
-    assert_int_equal(served(&d), UNSIGNED);
     struct dsdn_ev_object_declared object = {
         .object = d.name, .owner = key_bytes(&chain, BOB), .size = 1, .chunk_count = 1, .rf = 1};
     gives(OK, chain_event(&chain, BOB, dsdn_EVENT_object_declared, &object));
@@ -289,6 +287,7 @@ static void free_keys_are_served_unsigned(void **unused)
     log_end(&chain.log);
     chain_apply(&chain);
     assign(&d);
+    upload(&d);
     assert_int_equal(served(&d), UNSIGNED);
 
     dsdn_hex_encode(d.name, 32, name);

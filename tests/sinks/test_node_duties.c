@@ -266,6 +266,7 @@ static void a_trouble_has_its_tries_its_time_and_its_cause(void **state)
     struct dsdn_node_trouble found;
     struct dsdn_node_counts counts;
     uint32_t at = 0;
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(6, 0, 0); /* an outdated network, where it cannot decline */
     give(1, DSDN_REPLICA_ASSIGNED, 0);
     set_duty(0, DUTY(PROVE, ASSIGNED));
     find_missing(1);
@@ -389,17 +390,16 @@ static void make_ready(uint32_t cnt)
 static void a_node_that_is_left_out_fits_its_free_allowance(void **state)
 {
     static const struct {
-        uint32_t events, used_ms, version;
+        uint32_t events, used_ms;
         bool expired, last_proof, direct;
-    } cases[] = {{250, 0, 3, .expired = true},      {248, 1, 3, .expired = true},
-                 {248, 1000, 3, .expired = true},   {240, 1001, 3, .last_proof = true},
-                 {8, 32000, 3, .expired = true},    {250, 32000, 2, .expired = true},
-                 {250, 32000, 3, .expired = false}, {250, 32000, 3, .expired = true, .direct = true}};
+    } cases[] = {{250, 0, .expired = true},      {248, 1, .expired = true},
+                 {248, 1000, .expired = true},   {240, 1001, .last_proof = true},
+                 {8, 32000, .expired = true},
+                 {250, 32000, .expired = false}, {250, 32000, .expired = true, .direct = true}};
     use_nonce(1);
     SETTING(direct_free_ms) = 1000;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         make_ready(251);
-        head->version = DSDN_PROTOCOL(cases[i].version, 0, 0);
         dsdn_sys_nonce_edit(&s, 0)->free_ms = NOW + cases[i].used_ms;
         node->expired = cases[i].expired, node->options.direct = cases[i].direct;
         node->tasks[250].pressing = cases[i].last_proof;
@@ -525,7 +525,7 @@ static void tasks_without_a_deadline_wait_for_spare_gas(void **state)
     set_duty(0, DUTY(PROVE, SUSPECT));
     look();
     expect_pause(1000);
-    t.gas = 34000, node->bundle_tasks = 2;
+    t.gas = 34000 + 16 * 32 * DSDN_SECTION_PATH, node->bundle_tasks = 2;
     UNLESS(node_affords(node, node->tasks, &s), node->jobs, 1);
     node->bundle = malloc(1);
     t.gas *= 3;
@@ -568,13 +568,12 @@ static void an_upload_leaves_a_running_fetch_alone(void **state)
 
 static void a_piece_that_was_refuted_can_still_be_proved(void **state)
 {
-    struct dsdn_ev_replica_healed e;
+    struct dsdn_ev_replica_added e;
     give(1, DSDN_REPLICA_SUSPECT, 1);
     set_duty(0, DUTY(PROVE, SUSPECT));
-    t.duties[0].leaves = 0; /* no path is asked for */
     task()->refutes = true;
     finish(job(WORK_PROVE, 1), DSDN_OK);
-    expect_event(dsdn_EVENT_replica_healed, &e);
+    expect_event(dsdn_EVENT_replica_added, &e);
     assert_true(*e.chunk == 1 && dsdn_equal32(e.node, ME));
 }
 

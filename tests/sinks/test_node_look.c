@@ -54,7 +54,8 @@ static void a_protected_replica_is_restored_if_there_is_a_source(void **state)
     }
     for (int again = 0; again < 2; again++) {
         look();
-        assert_true(node->task_cnt == 1 && node_task(node, ID(1))->aim == AIM_RESTORE);
+        assert_true(node_task(node, ID(1))->aim == AIM_RESTORE);
+        assert_true(node_task(node, ID(2))->aim == AIM_PROVE); /* the last copy is sought even without a source */
     }
 }
 

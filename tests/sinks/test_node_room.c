@@ -26,7 +26,9 @@ static void waiting_leaves_room(void **state)
     for (uint32_t i = 0; i < DSDN_NODE_TASKS + 10; i++) {
         id_of(i, chunk);
         chunk[0] &= 0x7f;
-        world_replica(&s, world_chunk(&s, object, chunk, 2), me, DSDN_REPLICA_ASSIGNED);
+        uint32_t awaited = world_chunk(&s, object, chunk, 2);
+        dsdn_chunk_edit(&s, awaited)->open_ms = NOW;
+        world_replica(&s, awaited, me, DSDN_REPLICA_ASSIGNED);
     }
     memset(chunk, 0xff, sizeof chunk);
     uint32_t short_one = world_chunk(&s, object, chunk, 2);
@@ -82,8 +84,9 @@ static void brought_in_vain(void **state)
     memcpy(mine.id, key.public_key, 32);
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);
-    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL_NEWEST;
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(6, 0, 0); /* it cannot decline */
     world_replica(&s, world_chunk(&s, object, chunk, 1), world_node(&s, &mine), DSDN_REPLICA_ASSIGNED);
+    dsdn_chunk_edit(&s, 0)->open_ms = NOW;
     const struct dsdn_node_options options = {.genesis = seed, .key = &key};
     struct dsdn_node_view view = {.state = &s, .time_ms = NOW, .now_ms = NOW};
     struct dsdn_node *n = dsdn_node_new(&options);

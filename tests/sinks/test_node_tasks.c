@@ -25,6 +25,7 @@ static void an_upload_that_overtakes_a_job_is_noticed(void **unused)
 {
     (void)unused;
     give(1, DSDN_REPLICA_ASSIGNED, 0);
+    dsdn_chunk_edit(&s, 0)->open_ms = NOW;
     look();
     struct dsdn_node_job *early = job(WORK_PROVE, 1);
     dsdn_node_stored(node, ID(1));
@@ -130,6 +131,7 @@ static void the_rarest_chunks_are_fetched_first_from_the_named_source(void **unu
 static void a_full_disk_pauses_every_fetch(void **unused)
 {
     (void)unused;
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(6, 0, 0); /* an outdated network, where it cannot decline */
     for (uint8_t i = 1; i <= 2; i++) give(i, DSDN_REPLICA_ASSIGNED, i);
     find_missing(2);
     finish(job(WORK_RESERVE, 1), DSDN_E_NO_SPACE);
@@ -321,6 +323,8 @@ static void a_refused_upload_is_a_trouble_until_there_is_a_source(void **unused)
 {
     (void)unused;
     give(1, DSDN_REPLICA_ASSIGNED, 0);
+    dsdn_chunk_edit(&s, 0)->open_ms = NOW;
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(6, 0, 0); /* an outdated network, where it cannot decline */
     find_missing(1);
     dsdn_node_full(node, ID(1), "full", view.now_ms);
     expect_pause(120000);
@@ -499,7 +503,6 @@ static void only_a_running_transfer_is_stopped(void **state)
 static void suspects_are_asked_after_a_failed_fetch(void **state)
 {
     (void)state;
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
     give(1, DSDN_REPLICA_SUSPECT, 1);
     world_replica(&s, 0, 2, DSDN_REPLICA_SUSPECT);
     find_missing(1);
@@ -546,7 +549,6 @@ static void a_piece_is_refuted_only_for_wrong_content(void **state)
         if (cases[i].work == WORK_PROVE) finish(job(WORK_PROVE, 1), cases[i].code);
         assert_int_equal(node->ready, cases[i].refutes);
         if (!cases[i].refutes) continue;
-        dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
         expect_bundle(1);
         use_nonce(1);
         assert_int_equal(trouble(), DSDN_E_CHECKSUM);
@@ -658,7 +660,6 @@ static void a_chunk_of_an_earlier_life_is_purged(void **state)
 static void suspects_of_chunks_that_are_not_short_return_128_at_a_time(void **state)
 {
     (void)state;
-    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL_NEWEST;
     for (uint8_t i = 1; i <= 130; i++) give(i, DSDN_REPLICA_SUSPECT, 1);
     for (uint32_t i = 0; i < 130; i++) dsdn_chunk_edit(&s, i)->open_ms = NOW;
     look();

@@ -36,7 +36,7 @@ static struct answers {
 } t;
 
 ANSWER(uint64_t, dsdn_book_heartbeat_due, t.beat_ms, STATE, const uint8_t id[32], uint64_t ms)
-ANSWER(dsdn_outcome, dsdn_collect_refusal, 0, STATE, const uint8_t id[32], uint64_t ms)
+ANSWER(dsdn_outcome, dsdn_collect_refusal, dsdn_pot_find(&s, id) == DSDN_NO_ROW, STATE, const uint8_t id[32], uint64_t ms)
 ANSWER(struct dsdn_collection, dsdn_collection_of,
        ((struct dsdn_collection){.reward = t.reward, .events = t.events}), STATE, const uint8_t id[32],
        uint64_t ms)
@@ -202,7 +202,7 @@ static void a_pin_is_repeated_after_growing_pauses(void **state)
     me->status = DSDN_NODE_QUARANTINED;
     SETTING(duty_gas) = 400;
     n->ready = 1, n->jobs = 2;
-    t.gas_price = 1, t.gas = 100 + 4 * 34000;
+    t.gas_price = 1, t.gas = 100 + 4 * (34000 + 16 * 32 * DSDN_SECTION_PATH);
     UNLESS(pins(), t.gas, t.gas - 1);
     UNLESS(pins(), me->status, DSDN_NODE_BANNED);
     UNLESS(pins(), ME[0], ME[0] ^ 1);

@@ -210,6 +210,7 @@ static inline bool deadline_there(const struct dsdn_state *s, uint64_t due, uint
                                   const uint8_t *subject, uint32_t len)
 {
     uint8_t key[dsdn_sys_KEY_LEN_deadline] = {kind == DSDN_DEADLINE_answer_end ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME};
+    if (kind == DSDN_DEADLINE_assignment_end && dsdn_head(s)->version >= DSDN_PROTOCOL(3, 0, 0)) key[0] = DSDN_CLOCK_OBJECTION;
     for (int i = 0; i < 8; i++) key[1 + i] = (uint8_t)(due >> (56 - 8 * i));
     key[9] = (uint8_t)(kind >> 8);
     key[10] = (uint8_t)kind;

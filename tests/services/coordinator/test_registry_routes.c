@@ -424,7 +424,7 @@ static void an_object_has_the_copies_of_its_weakest_chunk(void **unused)
     dsdn_replica_edit(&world, 2)->heal_from = 0;
     dsdn_replica_edit(&world, 1)->since_ms = 8;
     o->declared_ms = 7;
-    assert_has(get(api_object_one, "file"), "{'hash':'%s','size':50,'live_copies':1,'missing':2}",
+    assert_has(get(api_object_one, "file"), "{'hash':'%s','size':50,'live_copies':1,'missing':1}",
                hex_of(t.object));
     assert_has(t.answer,
                "'owner':'77%062d','rf':2,'deleted':false,'declared_ms':7,'chunk_count':2,'chunks':[{'index':"
@@ -433,7 +433,6 @@ static void an_object_has_the_copies_of_its_weakest_chunk(void **unused)
     assert_has(t.answer, "{'node':'%s','label':'b','state':'missing','since_ms':8}", node_id(1));
     assert_has(t.answer, "'ordinal':2,'type':'ReplicaAssigned'},{'sequence':0,'ordinal':3}");
     assert_int_equal(count_in(t.answer, "\"ReplicaAssigned"), 5);
-    dsdn_sys_head_edit(&world, 0)->version = DSDN_PROTOCOL(3, 0, 0);
     o->deleted = 1;
     assert_has(get(api_object_one, "file"), "'deleted':true");
     o->deleted = 0;

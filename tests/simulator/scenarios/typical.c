@@ -86,13 +86,16 @@ static void compare_with_generator(const struct load *load, const struct tally *
     dsdn_prepared_free(&made.prepared);
 }
 
+/* The shapes keep the values that `init` gave in their protocol, so that their logs keep their bytes. */
+#define OF_THE_SHAPES "leave_ms=1200000 subsidy_cap_bps=0 validator_epoch_ms=3600000"
+
 static void play(uint64_t seed, struct load load)
 {
     const struct process_status *visits[USERS_MAX] = {0};
     struct tally real = {.batches = 0};
     struct dsdn_genesis genesis;
     uploaded = 0;
-    network_create(seed, (struct network_plan){.validators = 3, .nodes = load.nodes, .users = load.users});
+    network_create(seed, (struct network_plan){.parameters = OF_THE_SHAPES, .validators = 3, .nodes = load.nodes, .users = load.users});
     network_start();
     sim_set_idle(5 * SECOND);
     for (uint64_t end = sim.now_ms + load.length_ms; sim.now_ms < end; sim_run(load.pause_ms))
