@@ -12,8 +12,7 @@
 
 #include "roles/tables.h"
 
-#define DSDN_ZONE_RETIRING  "retiring"
-#define DSDN_DEPARTED_MS    ((uint64_t)7 * 24 * 3600 * 1000) /* how long a deregistered node is tried as a source */
+#define DSDN_DEPARTED_MS ((uint64_t)7 * 24 * 3600 * 1000) /* how long a deregistered node is tried as a source */
 
 /* The node is retiring and has not been deregistered. */
 bool dsdn_retiring(const struct dsdn_state *s, uint32_t node);

@@ -404,7 +404,7 @@ static void a_chunk_that_every_node_declines_is_offered_less_often(void **unused
                                                   DSDN_REMOVED_FAILED};
         if (chunk(0)->holders_cnt == 3) submit_as(e.node, dsdn_EVENT_replica_removed, &e);
     }
-    assert_int_equal(SEEN(heal_assigned), 15);
+    assert_int_equal(SEEN(heal_assigned), 2 * (NODES - 2) + 15); /* first each free node has two turns */
     lose_replica(0);
     batch_after(SECOND);
     assert_int_equal(chunk(0)->holders_cnt, 3);

@@ -1,8 +1,8 @@
 /* A node bids by its operator's policy, runs what it wins, and says why it does not bid. */
+#include "roles/protocol.h"
 #include "tests/support/node_hosts.h"
 
 #include "roles/market/queries.h"
-#include "roles/protocol.h"
 
 enum { TARIFF = STEPS_MAX, FEE = 4 * TARIFF, BOND = FEE * 3 / 40, BID_MS = 10000, STEP_MS = 600000 };
 
