@@ -1,6 +1,7 @@
 #include "client/gateways.h"
 
 #include "client/agent.h"
+#include "log/array.h"
 #include "log/lines.h"
 
 #include <errno.h>
@@ -20,9 +21,7 @@ static bool has_place(const struct gateways *list, const char *place)
 int client_gateways_add(struct gateways *list, const char *place, struct dsdn_error *error)
 {
     if (!place || !*place || has_place(list, place)) return DSDN_OK;
-    char **places = (char **)realloc((void *)list->places, (list->cnt + 1) * sizeof *places);
-    if (places) list->places = places;
-    if (!places || !(places[list->cnt] = strdup(place)))
+    if (!ARRAY_ROOM(list->places, list->cnt, list->cap) || !(list->places[list->cnt] = strdup(place)))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of gateways");
     list->cnt++;
     return DSDN_OK;
@@ -32,7 +31,7 @@ void client_gateways_free(struct gateways *list)
 {
     while (list->cnt) free(list->places[--list->cnt]);
     free((void *)list->places);
-    list->places = NULL;
+    *list = (struct gateways){0};
 }
 
 int client_gateways_load(struct gateways *list, const char *home, const uint8_t space[32], struct dsdn_error *error)

@@ -11,7 +11,7 @@
 
 struct gateways {
     char **places;
-    size_t cnt;
+    size_t cnt, cap;
 };
 
 static inline bool client_gateways_is_url(const char *place)

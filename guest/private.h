@@ -63,6 +63,8 @@ void guest_log(struct guest *g, const void *bytes, size_t len);
 int64_t now_ms(void);
 /* must returns its argument, and exits if an allocation has failed. */
 void *must(void *allocated) __attribute__((returns_nonnull));
+/* must_fit exits if an array could not grow. */
+void must_fit(bool fits);
 void close_fd(int *fd);
 /* open_pipe makes a pipe whose end `ours` does not block. */
 bool open_pipe(int ends[2], int ours);

@@ -1,5 +1,7 @@
 #include "guest/private.h"
 
+#include "log/array.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -20,6 +22,11 @@ void *must(void *allocated)
 {
     if (!allocated) _exit(1);
     return allocated;
+}
+
+void must_fit(bool fits)
+{
+    if (!fits) _exit(1);
 }
 
 void close_fd(int *fd)
@@ -90,10 +97,7 @@ bool bind_mount(const char *from, const char *to, bool read_only)
 
 void words_add(struct words *w, const char *text, size_t len)
 {
-    if (w->cnt + 1 >= w->cap) {
-        w->cap = 2 * w->cap + 16;
-        w->items = must(reallocarray(w->items, w->cap, sizeof *w->items));
-    }
+    must_fit(ARRAY_RESERVE(w->items, w->cap, w->cnt + 2));
     w->items[w->cnt++] = must(strndup(text, len));
     w->items[w->cnt] = NULL;
 }

@@ -1,5 +1,6 @@
 #include "net/http.h"
 
+#include "log/array.h"
 #include "log/typed.h"
 #include "net/url.h"
 
@@ -263,17 +264,9 @@ static size_t take(char *bytes, size_t size, size_t cnt, void *self)
         c->refused = DSDN_HTTP_TOO_LARGE;
         return CURL_WRITEFUNC_ERROR;
     }
-    if (c->len + len > c->cap) {
-        size_t cap = c->cap ? 2 * c->cap : 4096;
-        while (cap < c->len + len) cap *= 2;
-        if (cap > c->max) cap = c->max;
-        uint8_t *grown = realloc(c->bytes, cap);
-        if (!grown) {
-            c->refused = DSDN_HTTP_NO_MEMORY;
-            return CURL_WRITEFUNC_ERROR;
-        }
-        c->bytes = grown;
-        c->cap = cap;
+    if (!ARRAY_RESERVE_UP_TO(c->bytes, c->cap, c->len + len, c->max)) {
+        c->refused = DSDN_HTTP_NO_MEMORY;
+        return CURL_WRITEFUNC_ERROR;
     }
     if (len) memcpy(c->bytes + c->len, bytes, len);
     if ((c->len + len) / DSDN_HTTP_PROGRESS > c->len / DSDN_HTTP_PROGRESS) c->moved_ms = now_ms();

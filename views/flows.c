@@ -1,5 +1,6 @@
 #include "views/flows.h"
 
+#include "log/array.h"
 #include "roles/amount.h"
 #include "roles/chain/books.h"
 #include "roles/tables.h"
@@ -50,15 +51,8 @@ void flows_free(struct flows *f)
 
 static int make_room(struct flows *f, uint32_t accounts, struct dsdn_error *error)
 {
-    if (accounts <= f->account_cap) return DSDN_OK;
-    uint32_t cap = accounts + accounts / 4;
-    struct turnover *grown = calloc(cap, sizeof *grown);
-    if (!grown)
+    if (!ARRAY_RESERVE_ZEROED(f->accounts, f->account_cap, accounts))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the turnover of %u accounts", accounts);
-    if (f->accounts) memcpy(grown, f->accounts, f->account_cap * sizeof *grown);
-    free(f->accounts);
-    f->accounts = grown;
-    f->account_cap = cap;
     return DSDN_OK;
 }
 

@@ -1,5 +1,6 @@
 #include "views/ledger_checks.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "log/typed.h"
 #include "statemachine/engine/books.h"
@@ -22,15 +23,9 @@ void ledger_checks_free(struct ledger_checks *checks)
 
 int ledger_checks_add(struct ledger_checks *checks, const struct ledger_note *note, struct dsdn_error *error)
 {
-    if (checks->at.cnt == checks->cap) {
-        const size_t cap = 2 * checks->cap + 4;
-        struct ledger_note *grown = realloc(checks->notes, cap * sizeof *grown);
-        if (!grown)
-            return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu breaches and failures", cap);
-        checks->notes = grown;
-        checks->cap = cap;
-    }
-    checks->notes[checks->at.cnt++] = *note;
+    if (!ARRAY_ADD(checks->notes, checks->at.cnt, checks->cap, *note))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu breaches and failures",
+                         checks->cap + 1);
     return DSDN_OK;
 }
 

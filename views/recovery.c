@@ -1,5 +1,6 @@
 #include "views/recovery.h"
 
+#include "log/array.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 
@@ -14,13 +15,8 @@ struct recovery_chunk {
 
 static int reserve(struct recovery *r, uint32_t rows, struct dsdn_error *error)
 {
-    if (rows <= r->chunk_cap) return DSDN_OK;
-    uint32_t cap = rows > UINT32_MAX / 2 ? rows : 2 * rows;
-    struct recovery_chunk *chunks = realloc(r->chunks, cap * sizeof *chunks);
-    if (!chunks) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the recovery times of %u chunks", rows);
-    memset(chunks + r->chunk_cap, 0, (cap - r->chunk_cap) * sizeof *chunks);
-    r->chunks = chunks;
-    r->chunk_cap = cap;
+    if (!ARRAY_RESERVE_ZEROED(r->chunks, r->chunk_cap, rows))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the recovery times of %u chunks", rows);
     return DSDN_OK;
 }
 

@@ -1,6 +1,7 @@
 /* report_placement.c: why the replicas of an object are where they are, and why some are missing. */
 #include "views/report_placement.h"
 
+#include "log/array.h"
 #include "log/bucket_objects.h"
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
@@ -87,14 +88,8 @@ static int find_copies(const struct dsdn_state *s, struct selection chunks, cons
         dsdn_hex_encode(dsdn_node_at(s, d.node)->id, 32, id);
         if (prefix && strncasecmp(id, prefix, strlen(prefix)) != 0) continue;
         before = d.replica;
-        if (*cnt == cap) {
-            cap = cap ? 2 * cap : 64;
-            struct copy *more = realloc(*copies, cap * sizeof *more);
-            if (!more) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u copies", cap);
-            *copies = more;
-        }
-        (*copies)[*cnt] = (struct copy){number_in(s, chunks, d.chunk), *cnt, d};
-        ++*cnt;
+        if (!ARRAY_ADD(*copies, *cnt, cap, (struct copy){number_in(s, chunks, d.chunk), *cnt, d}))
+            return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u copies", *cnt + 1);
     }
     if (*cnt) qsort(*copies, *cnt, sizeof **copies, by_chunk);
     return DSDN_OK;

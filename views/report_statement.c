@@ -1,5 +1,6 @@
 #include "views/statement.h"
 
+#include "log/array.h"
 #include "log/text/date.h"
 #include "log/typed.h"
 #include "views/records.h"
@@ -73,23 +74,16 @@ void statement_add(struct statement *m, const struct statement_line *line, uint6
         memmove(&m->lines[i], &m->lines[i + 1], (--m->cnt - i) * sizeof *line);
         break;
     }
-    if (m->cnt == m->cap) {
-        struct statement_line *grown = reallocarray(m->lines, 2 * m->cap + 64, sizeof *grown);
-        m->failed |= !grown;
-        if (!grown) return;
-        m->lines = grown;
-        m->cap = 2 * m->cap + 64;
-    }
-    m->lines[m->cnt++] = added;
+    m->failed |= !ARRAY_ADD(m->lines, m->cnt, m->cap, added);
 }
 
 bool statement_add_part(struct statement *m, const uint8_t owner[32], const char *label)
 {
-    struct statement *parts = reallocarray(m->parts, m->part_cnt + 1, sizeof *parts);
-    m->failed |= !parts;
-    if (!parts) return false;
-    m->parts = parts;
-    struct statement *part = &parts[m->part_cnt++];
+    if (!ARRAY_ROOM(m->parts, m->part_cnt, m->part_cap)) {
+        m->failed = true;
+        return false;
+    }
+    struct statement *part = &m->parts[m->part_cnt++];
     *part = (struct statement){.type = m->type};
     memcpy(part->owner, owner, 32);
     (void)snprintf(part->label, sizeof part->label, "%s", label);

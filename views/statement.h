@@ -39,7 +39,7 @@ struct statement {
     bool is_period; /* it is not a calendar month, and begins in `month` */
     struct tier_level levels[TIER_END]; /* of an invoice */
     struct statement *parts;            /* of an invoice: the other keys that the owner pays for; only `owner`, `label` and the lines are set */
-    size_t part_cnt;
+    size_t part_cnt, part_cap;
     char label[REPORT_NAME_LEN]; /* of a part, such as "space 1"; may be empty */
 };
 

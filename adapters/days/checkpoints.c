@@ -1,6 +1,7 @@
 #include "adapters/days/checkpoints.h"
 
 #include "adapters/days/lines.h"
+#include "log/array.h"
 #include "log/text/number.h"
 
 #include <errno.h>
@@ -37,13 +38,8 @@ static bool comes_next(const struct days_checkpoints *all, const struct days_che
 
 static int add(struct days_checkpoints *all, const struct days_checkpoint *c, struct dsdn_error *error)
 {
-    if (all->cnt == all->cap) {
-        struct days_checkpoint *grown = realloc(all->list, (2 * all->cap + 16) * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a list of checkpoints");
-        all->list = grown;
-        all->cap = 2 * all->cap + 16;
-    }
-    all->list[all->cnt++] = *c;
+    if (!ARRAY_ADD(all->list, all->cnt, all->cap, *c))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a list of checkpoints");
     return DSDN_OK;
 }
 

@@ -1,6 +1,7 @@
 #include "adapters/days/index.h"
 
 #include "adapters/days/lines.h"
+#include "log/array.h"
 #include "log/text/number.h"
 
 #include <inttypes.h>
@@ -26,14 +27,8 @@ static int insert(struct days_index *index, size_t at, const struct day *day, st
     if (!fits || !day->first || day->last < day->first || day->last > INT64_MAX)
         return dsdn_fail(error, DSDN_E_MALFORMED, "day %s with heights %" PRIu64 " to %" PRIu64 " is out of order", day->date, day->first,
                          day->last);
-    if (index->cnt == index->cap) {
-        struct day *grown = realloc(index->days, (2 * index->cap + 16) * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an index of days");
-        index->days = grown;
-        index->cap = 2 * index->cap + 16;
-    }
-    memmove(index->days + at + 1, index->days + at, (index->cnt++ - at) * sizeof *day);
-    index->days[at] = *day;
+    if (!ARRAY_INSERT(index->days, index->cnt, index->cap, at, *day))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an index of days");
     return DSDN_OK;
 }
 

@@ -3,6 +3,7 @@
 #include "adapters/days/proof_archive.h"
 #include "adapters/days/table.h"
 #include "log/archive_stored.h"
+#include "log/array.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -139,12 +140,7 @@ static void remove_at(struct day_store *s, size_t at)
 static bool insert(struct day_store *s, const struct kept_day *d)
 {
     close_day(s);
-    if (s->cnt == s->cap) {
-        struct kept_day *grown = realloc(s->days, (2 * s->cap + 16) * sizeof *grown);
-        if (!grown) return false;
-        s->days = grown;
-        s->cap = 2 * s->cap + 16;
-    }
+    if (!ARRAY_ROOM(s->days, s->cnt, s->cap)) return false;
     const size_t at = place_of(s, d->day.first);
     while (at < s->cnt && s->days[at].day.first <= d->day.last) remove_at(s, at);
     memmove(s->days + at + 1, s->days + at, (s->cnt++ - at) * sizeof *s->days);

@@ -1,5 +1,6 @@
 #include "adapters/devnet/chain.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <inttypes.h>
@@ -132,29 +133,10 @@ int dsdn_devnet_chain_describe(const struct dsdn_devnet_chain *c, uint64_t heigh
 
 /* ---- mempool ----------------------------------------------------------------------------------- */
 
-/* Doubles *array when it has no room for another entry. */
-static bool room(void **array, size_t size, uint64_t cnt, uint64_t *cap)
-{
-    if (cnt < *cap) return true;
-    uint64_t wanted = *cap ? 2 * *cap : 64;
-    void *grown = realloc(*array, wanted * size);
-    if (!grown) return false;
-    *array = grown;
-    *cap = wanted;
-    return true;
-}
-
 int dsdn_devnet_chain_submit(struct dsdn_devnet_chain *c, struct dsdn_devnet_tx *tx, struct dsdn_error *error)
 {
-    uint64_t cap = c->pool_cap;
-    void *pool = c->pool, *landed = c->landed;
-    bool fits = room(&pool, sizeof *c->pool, c->pool_cnt, &cap);
-    c->pool = pool;
-    c->pool_cap = (uint32_t)cap;
-    fits = fits && room(&landed, sizeof *c->landed, c->ticket_cnt, &c->ticket_cap);
-    c->landed = landed;
-    if (!fits) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for another transaction");
-    c->landed[c->ticket_cnt++] = 0;
+    if (!ARRAY_ROOM(c->pool, c->pool_cnt, c->pool_cap) || !ARRAY_ADD(c->landed, c->ticket_cnt, c->ticket_cap, 0))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for another transaction");
     tx->ticket = c->ticket_cnt;
     if (tx->flags & DSDN_DEVNET_TX_OWN) c->sequence++, c->spent += tx->fee;
     c->pool[c->pool_cnt++] = *tx;
@@ -368,12 +350,8 @@ static void prune(struct dsdn_devnet_chain *c)
 
 static int append_room(struct dsdn_devnet_chain *c, struct dsdn_error *error)
 {
-    uint64_t cap = c->block_cap;
-    void *blocks = c->blocks;
-    if (!room(&blocks, sizeof *c->blocks, c->head - c->base, &cap))
+    if (!ARRAY_ROOM(c->blocks, c->head - c->base, c->block_cap))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for another block");
-    c->blocks = blocks;
-    c->block_cap = cap;
     return DSDN_OK;
 }
 

@@ -1,5 +1,7 @@
 #include "adapters/devnet/node.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 int dsdn_devnet_node_new(const struct dsdn_devnet_config *config, const struct dsdn_io *io, const char *home,
@@ -88,13 +90,7 @@ static int fork_append(struct dsdn_devnet_node *n, struct dsdn_error *error)
 {
     struct dsdn_devnet_fork *fork = &n->fork;
     uint64_t height = fork->from + fork->cnt;
-    if (fork->cnt == fork->cap) {
-        size_t cap = fork->cap ? 2 * fork->cap : 64;
-        struct dsdn_devnet_block **grown = realloc(fork->blocks, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a fork");
-        fork->blocks = grown;
-        fork->cap = cap;
-    }
+    if (!ARRAY_ROOM(fork->blocks, fork->cnt, fork->cap)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a fork");
     struct dsdn_devnet_block *b = malloc(sizeof *b);
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a fork");
     *b = *dsdn_devnet_chain_block(n->chain, height);

@@ -1,5 +1,7 @@
 #include "adapters/devnet/shelf.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 #define NODES_A_ROW (DSDN_NMT_NODES_MAX + 1u) /* of a proof, and its leaf hash */
@@ -152,14 +154,7 @@ static int blobs_walk(struct dsdn_devnet_blobs *b, struct dsdn_error *error)
     struct dsdn_blob blob;
     dsdn_blob_walk_start(&walk, b->runs, b->run_cnt);
     while (dsdn_blob_walk_next(&walk, &blob)) {
-        if (b->blob_cnt == b->blob_cap) {
-            uint32_t cap = b->blob_cap ? 2 * b->blob_cap : 16;
-            struct dsdn_blob *grown = realloc(b->blobs, cap * sizeof *grown);
-            if (!grown) return no_memory(error);
-            b->blobs = grown;
-            b->blob_cap = cap;
-        }
-        b->blobs[b->blob_cnt++] = blob;
+        if (!ARRAY_ADD(b->blobs, b->blob_cnt, b->blob_cap, blob)) return no_memory(error);
     }
     return DSDN_OK;
 }

@@ -1,5 +1,6 @@
 #include "adapters/devnet/validators.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <sodium.h>
@@ -64,17 +65,6 @@ void dsdn_devnet_set_describe(const struct dsdn_devnet_validators *v, const stru
     }
 }
 
-static bool set_room(struct dsdn_devnet_validators *v)
-{
-    if (v->set_cnt < v->set_cap) return true;
-    uint32_t cap = v->set_cap ? 2 * v->set_cap : 16;
-    struct dsdn_devnet_set **sets = realloc(v->sets, cap * sizeof *sets);
-    if (!sets) return false;
-    v->sets = sets;
-    v->set_cap = cap;
-    return true;
-}
-
 const struct dsdn_devnet_set *dsdn_devnet_validators_at(struct dsdn_devnet_validators *v, uint64_t height)
 {
     uint64_t from = set_start(v, height);
@@ -87,7 +77,8 @@ const struct dsdn_devnet_set *dsdn_devnet_validators_at(struct dsdn_devnet_valid
             high = middle;
     }
     if (low < v->set_cnt && v->sets[low]->from == from) return v->sets[low];
-    struct dsdn_devnet_set *set = set_room(v) ? malloc(sizeof *set + v->cnt * sizeof set->members[0]) : NULL;
+    if (!ARRAY_ROOM(v->sets, v->set_cnt, v->set_cap)) return NULL;
+    struct dsdn_devnet_set *set = malloc(sizeof *set + v->cnt * sizeof set->members[0]);
     if (!set) return NULL;
     set->from = from;
     for (uint32_t i = 0; i < v->cnt; i++) member_make(v, from, i, set->members + i);

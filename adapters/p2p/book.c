@@ -1,5 +1,7 @@
 #include "adapters/p2p/book.h"
 
+#include "log/array.h"
+
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -147,13 +149,7 @@ static bool relocate(struct book *b, struct book_entry *e, const struct ip_port 
 struct book_entry *book_add(struct book *b, const struct book_entry *entry, uint32_t now_s)
 {
     if (!make_room(b, entry, now_s)) return NULL;
-    if (b->cnt == b->cap) {
-        uint32_t cap = b->cap ? 2 * b->cap : 16;
-        struct book_entry **entries = realloc(b->entries, cap * sizeof(struct book_entry *));
-        if (!entries) return NULL;
-        b->entries = entries;
-        b->cap = cap;
-    }
+    if (!ARRAY_ROOM(b->entries, b->cnt, b->cap)) return NULL;
     struct book_entry *e = malloc(sizeof *e);
     if (!e) return NULL;
     *e = *entry;

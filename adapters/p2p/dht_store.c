@@ -1,6 +1,7 @@
 /* dht_store.c: service records, and the values that a server holds. */
 #include "adapters/p2p/dht_private.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <stdlib.h>
@@ -119,12 +120,7 @@ static bool make_room(struct dht *d, const struct dht_value *value, const uint8_
 
 bool dht_store_put(struct dht *d, const struct dht_value *value, struct dsdn_view bytes)
 {
-    if (d->value_cnt == d->value_cap) {
-        struct dht_value **more = realloc(d->values, (d->value_cap + 64) * sizeof(struct dht_value *));
-        if (!more) return false;
-        d->values = more;
-        d->value_cap += 64;
-    }
+    if (!ARRAY_ROOM(d->values, d->value_cnt, d->value_cap)) return false;
     struct dht_value *v = malloc(sizeof *v + bytes.len);
     if (!v || !make_room(d, value, bytes.bytes)) {
         free(v);

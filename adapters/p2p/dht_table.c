@@ -1,6 +1,8 @@
 /* dht_table.c: the servers that we know, in buckets by the number of leading bits that their key shares with ours. */
 #include "adapters/p2p/dht_private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 enum { OLDEST_MS = 60000, AGAIN_MS = 60000 };
@@ -52,13 +54,7 @@ static bool make_room(struct dht *d, const struct dht_contact *newcomer)
 static void add(struct dht *d, const struct dht_contact *c)
 {
     if (!make_room(d, c)) return;
-    if (d->contact_cnt == d->contact_cap) {
-        struct dht_contact *more = realloc(d->contacts, (d->contact_cap + 32) * sizeof *more);
-        if (!more) return;
-        d->contacts = more;
-        d->contact_cap += 32;
-    }
-    d->contacts[d->contact_cnt++] = *c;
+    if (!ARRAY_ADD(d->contacts, d->contact_cnt, d->contact_cap, *c)) return;
     d->confirmed_cnt += c->confirmed;
     d->has_doubts |= c->doubted;
 }

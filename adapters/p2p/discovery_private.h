@@ -119,7 +119,7 @@ struct discovery {
     uint64_t stale_ms; /* a link that has delivered nothing since then counts as idle */
 
     struct source **sources;
-    uint32_t source_cnt;
+    uint32_t source_cnt, source_cap;
 
     enum { STAGE_IDLE, STAGE_BOOK, STAGE_STATIC, STAGE_DNS } stage;
     uint64_t stage_ms, search_backoff_ms, retried_ms;

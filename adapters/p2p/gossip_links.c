@@ -1,6 +1,8 @@
 /* gossip_links.c: what each neighbour offers, what was asked of it, and how much it may ask of us. */
 #include "adapters/p2p/gossip_private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 enum {
@@ -103,13 +105,7 @@ struct offer *offer_note(struct gossip *g, struct neighbour *n, const struct nam
     if (o || n->offer_cnt == OFFERS_MAX) return o;
     struct message *m = message_find(g, name);
     if (m ? m->shown.complete : !message_is_wanted(g, name)) return NULL;
-    if (n->offer_cnt == n->offer_cap) {
-        uint32_t cap = n->offer_cap ? 4 * n->offer_cap : 4;
-        struct offer *offers = realloc(n->offers, cap * sizeof *offers);
-        if (!offers) return NULL;
-        n->offers = offers;
-        n->offer_cap = cap;
-    }
+    if (!ARRAY_RESERVE_UP_TO(n->offers, n->offer_cap, n->offer_cnt + 1, OFFERS_MAX)) return NULL;
     o = &n->offers[n->offer_cnt++];
     *o = (struct offer){.name = *name, .message = m, .heard_ms = swarm_now(g->swarm)};
     return o;

@@ -2,6 +2,8 @@
  * so that asking often reveals no more than asking once. */
 #include "adapters/p2p/discovery_private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 enum { SCARCE_KEPT = 50, SCARCE_SENT = 4, REPLACE_TRIES = 16, YOUNG_BOOK = 32 };
@@ -54,14 +56,8 @@ static size_t encode(const struct book_entry *e, uint32_t seen_s, uint8_t out[OF
 /* In a full sample, a group that is not in it yet replaces a group's second entry, and a scarce role any common one. */
 static struct offer *place_for(struct discovery *d, const struct offer *o, bool scarce)
 {
-    if (d->offer_cnt == d->offer_cap && d->offer_cap < EXCHANGE_MAX) {
-        uint32_t cap = d->offer_cap ? 5 * d->offer_cap : EXCHANGE_MAX / 125;
-        struct offer *offers = realloc(d->offers, cap * sizeof *offers);
-        if (!offers) return NULL;
-        d->offers = offers;
-        d->offer_cap = cap;
-    }
-    if (d->offer_cnt < d->offer_cap) return &d->offers[d->offer_cnt++];
+    if (d->offer_cnt < EXCHANGE_MAX)
+        return ARRAY_RESERVE_UP_TO(d->offers, d->offer_cap, d->offer_cnt + 1, EXCHANGE_MAX) ? &d->offers[d->offer_cnt++] : NULL;
     for (uint32_t i = 0; i < REPLACE_TRIES && (scarce || o->first); i++) {
         struct offer *old = &d->offers[swarm_random(d->swarm, d->offer_cnt)];
         if (!old->first && !is_scarce(old->role)) return old;

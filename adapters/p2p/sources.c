@@ -1,5 +1,6 @@
 /* sources.c: static peers, DNS seeds, and the name of our own address. */
 #include "adapters/p2p/discovery_private.h"
+#include "log/array.h"
 #include "net/backoff.h"
 
 #include <stdio.h>
@@ -62,12 +63,11 @@ static int add(struct discovery *d, const char *text, bool is_seed, struct dsdn_
     for (uint32_t i = 0; i < d->source_cnt; i++)
         if (d->sources[i]->shown.is_seed == is_seed && strcmp(d->sources[i]->text, text) == 0) return DSDN_OK;
     if (is_seed && strchr(text, '@')) return dsdn_fail(error, DSDN_E_USAGE, "%.200s: a DNS seed has no key", text);
-    struct source **sources = realloc(d->sources, (d->source_cnt + 1) * sizeof(struct source *));
-    if (!sources) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the peer %.200s", text);
-    d->sources = sources;
-    int rc = source_new(text, &sources[d->source_cnt], error);
+    if (!ARRAY_ROOM(d->sources, d->source_cnt, d->source_cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the peer %.200s", text);
+    int rc = source_new(text, &d->sources[d->source_cnt], error);
     if (rc) return rc;
-    struct source *s = sources[d->source_cnt];
+    struct source *s = d->sources[d->source_cnt];
     s->lookup = d->source_cnt++;
     s->shown.is_seed = is_seed;
     for (uint32_t i = 0; i < d->book->cnt; i++)

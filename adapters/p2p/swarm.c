@@ -1,6 +1,8 @@
 /* swarm.c: the life of a link, from the handshake to its end, and the protocols that hear of it. */
 #include "adapters/p2p/swarm_private.h"
 
+#include "log/array.h"
+
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,13 +131,7 @@ static void leave(struct link *l, uint32_t slot)
 
 static void remember(struct swarm *s, const struct swarm_end *end)
 {
-    if (s->end_cnt == s->end_cap && s->end_cap < SWARM_ENDS) {
-        uint32_t cap = s->end_cap ? s->end_cap * 4 : 4;
-        struct swarm_end *ends = realloc(s->ends, cap * sizeof *ends);
-        if (!ends) return;
-        s->ends = ends;
-        s->end_cap = cap;
-    }
+    if (s->end_cnt < SWARM_ENDS && !ARRAY_RESERVE_UP_TO(s->ends, s->end_cap, s->end_cnt + 1, SWARM_ENDS)) return;
     s->ends[s->end_cnt++ % s->end_cap] = *end;
 }
 

@@ -3,8 +3,8 @@
 #include "audit/check/events_file.h"
 #include "audit/check/run.h"
 #include "audit/check/scan.h"
-#include "audit/list.h"
 #include "audit/tell/members.h"
+#include "log/array.h"
 
 #define LINE_BYTES (1u << 20) /* evidence may have 65,535 outcomes */
 
@@ -84,8 +84,8 @@ static void announce(struct run *run, const struct dsdn_error *found)
 
 static int keep(struct run *run, const struct dsdn_error *found, struct dsdn_error *error)
 {
-    if (LIST_MAKE_ROOM(run->findings, run->finding_cnt, run->finding_cap, "findings", error)) return DSDN_E_NO_MEMORY;
-    run->findings[run->finding_cnt++] = *found;
+    if (!ARRAY_ADD(run->findings, run->finding_cnt, run->finding_cap, *found))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu findings", run->finding_cnt + 1);
     announce(run, found);
     return DSDN_OK;
 }

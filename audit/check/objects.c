@@ -1,6 +1,6 @@
 #include "audit/check/objects.h"
 
-#include "audit/list.h"
+#include "log/array.h"
 #include "log/io.h"
 #include "sinks/exec/workload.h"
 
@@ -21,7 +21,8 @@ struct objects {
 
 static int add(struct objects *o, const uint8_t hash[32], const char *path, struct dsdn_error *error)
 {
-    if (LIST_MAKE_ROOM(o->list, o->cnt, o->cap, "objects", error)) return DSDN_E_NO_MEMORY;
+    if (!ARRAY_ROOM(o->list, o->cnt, o->cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu objects", o->cnt + 1);
     struct object *x = &o->list[o->cnt];
     memcpy(x->hash, hash, 32);
     x->path = strdup(path);

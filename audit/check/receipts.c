@@ -1,7 +1,7 @@
 #include "audit/check/receipts.h"
 
-#include "audit/list.h"
 #include "audit/tell/members.h"
+#include "log/array.h"
 #include "views/tokens.h"
 #include "log/hash.h"
 #include "log/source.h"
@@ -105,7 +105,7 @@ static void add_row(struct receipts *r, enum part part, const struct dsdn_row_re
 {
     add(r, part, row->receipt, row->reward);
     if (!dsdn_receipt_pooled(row) || row->state >= DSDN_RECEIPT_READY) return;
-    r->no_memory |= LIST_MAKE_ROOM(r->pending, r->pending_cnt, r->pending_cap, "receipts", NULL) != DSDN_OK;
+    r->no_memory |= !ARRAY_ROOM(r->pending, r->pending_cnt, r->pending_cap);
     if (r->no_memory) return;
     memcpy(r->pending[r->pending_cnt].key, row->receipt, 32);
     memcpy(r->pending[r->pending_cnt++].node, row->node, 32);
@@ -138,7 +138,7 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
     uint32_t row = dsdn_receipt_find(s, step->key + SUBJECT_AT);
     bool paid = row != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state == DSDN_RECEIPT_PAID;
     if (row != DSDN_NO_ROW && !paid) return;
-    r->no_memory |= LIST_MAKE_ROOM(r->ended, r->ended_cnt, r->ended_cap, "receipts", NULL) != DSDN_OK;
+    r->no_memory |= !ARRAY_ROOM(r->ended, r->ended_cnt, r->ended_cap);
     if (r->no_memory) return;
     r->ended[r->ended_cnt].paid = paid;
     memcpy(r->ended[r->ended_cnt++].key, step->key + SUBJECT_AT, 32);

@@ -2,8 +2,8 @@
 
 #include "audit/check/objects.h"
 #include "audit/decide/words.h"
-#include "audit/list.h"
 #include "audit/tell/members.h"
+#include "log/array.h"
 #include "log/io.h"
 #include "log/machine.h"
 #include "log/source.h"
@@ -91,8 +91,8 @@ void reexecution_free(struct reexecution *r)
 
 static int add(struct reexecution *r, const struct result *x, struct dsdn_error *error)
 {
-    if (LIST_MAKE_ROOM(r->results, r->cnt, r->cap, "results", error)) return DSDN_E_NO_MEMORY;
-    r->results[r->cnt++] = *x;
+    if (!ARRAY_ADD(r->results, r->cnt, r->cap, *x))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu results", r->cnt + 1);
     return DSDN_OK;
 }
 

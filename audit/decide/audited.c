@@ -1,6 +1,7 @@
 #include "audit/decide/audited.h"
 
 #include "audit/list.h"
+#include "log/array.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -20,9 +21,8 @@ void gaps_add(struct gaps *gaps, uint64_t from, uint64_t to, const char *format,
 
 int claims_add(struct claims *claims, const struct claim *claim, struct dsdn_error *error)
 {
-    if (LIST_MAKE_ROOM(claims->list, claims->cnt, claims->cap, "declared roots", error))
-        return DSDN_E_NO_MEMORY;
-    claims->list[claims->cnt++] = *claim;
+    if (!ARRAY_ADD(claims->list, claims->cnt, claims->cap, *claim))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu declared roots", claims->cnt + 1);
     return DSDN_OK;
 }
 
@@ -58,7 +58,8 @@ int audited_add_root(struct audited *a, uint64_t sequence, const uint8_t root[32
 {
     assert(!a->rooted_cnt || a->rooted[a->rooted_cnt - 1].sequence <= sequence);
     if (a->rooted_cnt && a->rooted[a->rooted_cnt - 1].sequence == sequence) return DSDN_OK;
-    if (LIST_MAKE_ROOM(a->rooted, a->rooted_cnt, a->rooted_cap, "roots", error)) return DSDN_E_NO_MEMORY;
+    if (!ARRAY_ROOM(a->rooted, a->rooted_cnt, a->rooted_cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu roots", a->rooted_cnt + 1);
     a->rooted[a->rooted_cnt].sequence = sequence;
     memcpy(a->rooted[a->rooted_cnt++].root, root, 32);
     return DSDN_OK;

@@ -1,7 +1,7 @@
 #include "audit/decide/conduct.h"
 
 #include "audit/decide/words.h"
-#include "audit/list.h"
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <assert.h>
@@ -156,10 +156,9 @@ int conduct_add(struct conduct *conduct, const struct misconduct *m, bool *is_ne
         if (m->decisive == same->decisive ? m->seen_at < same->seen_at : m->decisive) *same = *m;
         return DSDN_OK;
     }
-    if (LIST_MAKE_ROOM(conduct->list, conduct->cnt, conduct->cap, "cases of misconduct", error))
-        return DSDN_E_NO_MEMORY;
-    memmove(&conduct->list[at + 1], &conduct->list[at], (conduct->cnt++ - at) * sizeof *m);
-    conduct->list[at] = *m;
+    if (!ARRAY_INSERT(conduct->list, conduct->cnt, conduct->cap, at, *m))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu cases of misconduct",
+                         conduct->cnt + 1);
     return DSDN_OK;
 }
 

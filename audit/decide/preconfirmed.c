@@ -2,6 +2,7 @@
 
 #include "audit/decide/words.h"
 #include "audit/list.h"
+#include "log/array.h"
 #include "statemachine/rules.h"
 
 #include <assert.h>
@@ -33,7 +34,7 @@ int preconfirmed_add(struct preconfirmed *set, const struct dsdn_preconfirmation
                      struct dsdn_key_cache *cache, struct dsdn_error *error)
 {
     assert(!set->by_sequence);
-    if (LIST_MAKE_ROOM(set->items, set->cnt, set->cap, "preconfirmations", error)) return DSDN_E_NO_MEMORY;
+    if (!ARRAY_ROOM(set->items, set->cnt, set->cap)) return no_memory(error);
     const size_t size = promise->entry.outcome_cnt * sizeof *promise->entry.outcomes;
     uint32_t *outcomes = malloc(size);
     if (!outcomes) return no_memory(error);
@@ -78,10 +79,8 @@ static int note_sequencer(struct preconfirmed *set, const struct dsdn_sys_row_he
 {
     while (set->term_cnt && set->terms[set->term_cnt - 1].since >= head->sequence) set->term_cnt--;
     if (set->term_cnt && set->terms[set->term_cnt - 1].epoch == head->authority_epoch) return DSDN_OK;
-    struct sequencer_term *grown = realloc(set->terms, (set->term_cnt + 1) * sizeof *grown);
-    if (!grown) return no_memory(error);
-    set->terms = grown;
-    struct sequencer_term *term = &grown[set->term_cnt++];
+    if (!ARRAY_ROOM(set->terms, set->term_cnt, set->term_cap)) return no_memory(error);
+    struct sequencer_term *term = &set->terms[set->term_cnt++];
     *term = (struct sequencer_term){.epoch = head->authority_epoch, .since = head->sequence};
     memcpy(term->key, head->authority, 32);
     return DSDN_OK;

@@ -63,7 +63,7 @@ struct preconfirmed {
         struct preconfirmed_item *item;
     } *by_sequence;
     struct sequencer_term *terms;
-    size_t term_cnt;
+    size_t term_cnt, term_cap;
 };
 
 /* Copies it, and checks its signature. */

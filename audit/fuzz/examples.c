@@ -5,6 +5,7 @@
  */
 #include "audit/fuzz/history.h"
 
+#include "log/array.h"
 #include "roles/fixture/fixture_extracted.h"
 #include "roles/fixture/fixture_parser.h"
 #include "statemachine/undo.h"
@@ -125,10 +126,9 @@ int subject_add_example(struct subject *subject, const char *directory, const ch
 {
     *left_out = directory && dsdn_extracted_in(directory) ? "an extracted story has no secret keys" : NULL;
     if (*left_out) return DSDN_OK;
-    struct example *grown = realloc(subject->examples, (subject->example_cnt + 1) * sizeof *grown);
-    if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a story");
-    subject->examples = grown;
-    struct reading r = {.subject = subject, .example = &grown[subject->example_cnt]};
+    if (!ARRAY_ROOM(subject->examples, subject->example_cnt, subject->example_cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a story");
+    struct reading r = {.subject = subject, .example = &subject->examples[subject->example_cnt]};
     int rc = directory ? dsdn_story_open(&r.story, subject->catalogue, directory, error) : DSDN_OK;
     if (r.story.unchecked) *left_out = "it says `checks no`";
     if (!rc && !*left_out) {

@@ -37,7 +37,7 @@ struct history {
 struct subject {
     const struct dsdn_catalogue *catalogue;
     struct example *examples;
-    uint32_t example_cnt;
+    uint32_t example_cnt, example_cap;
     uint8_t
         expected_traps[DSDN_EVENTS_MAX]; /* a bit for each enum dsdn_rule_code that a story gives the event */
     struct dsdn_suite_job limits;

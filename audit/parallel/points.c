@@ -2,7 +2,7 @@
 #include "audit/heights/days.h"
 #include "audit/heights/shared.h"
 #include "audit/parallel/division.h"
-#include "audit/list.h"
+#include "log/array.h"
 #include "services/host/published.h"
 
 #include <dirent.h>
@@ -15,7 +15,8 @@ enum { ATTEMPTS = 3, PIECE = 64 << 10 };
 int points_add(struct points *points, const struct days_checkpoint *claimed, const char *path,
                struct dsdn_error *error)
 {
-    if (LIST_MAKE_ROOM(points->list, points->cnt, points->cap, "checkpoints", error)) return DSDN_E_NO_MEMORY;
+    if (!ARRAY_ROOM(points->list, points->cnt, points->cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu checkpoints", points->cnt + 1);
     char *copy = path ? strdup(path) : NULL;
     if (path && !copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of checkpoints");
     points->list[points->cnt++] = (struct point){*claimed, copy};

@@ -14,6 +14,7 @@
 #include "audit/heights/proof_source.h"
 #include "audit/decide/words.h"
 #include "audit/tell/members.h"
+#include "log/array.h"
 
 #include "sinks/audit/quorum_set.h"
 #include "log/hash.h"
@@ -38,7 +39,7 @@ struct outage {
     struct input input;
     struct height_source *proofs;
     struct quorum_set *sets; /* sets[i]: set i, from the genesis on */
-    uint32_t set_cnt;
+    uint32_t set_cnt, set_cap;
     struct quorum_set named; /* --trusted-validators; cnt 0: nobody was named */
     uint32_t unknown;        /* a set that signed and is none of these; 0: no such */
     struct placed *batches;
@@ -90,11 +91,8 @@ static int read_sets(struct outage *o, struct dsdn_error *error)
         if (dsdn_bundle_next(blob.bytes, &p, blob.bytes + blob.len, &bundle, NULL) ||
             !quorum_set_next(&next, &o->input.genesis, &bundle))
             continue; /* whoever it names is nobody then */
-        struct quorum_set *sets = realloc(o->sets, (o->set_cnt + 1) * sizeof *sets);
-        if (!sets) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u quorum sets", o->set_cnt);
-        if (!sets) break;
-        o->sets = sets;
-        o->sets[o->set_cnt++] = next;
+        if (!ARRAY_ADD(o->sets, o->set_cnt, o->set_cap, next))
+            rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u quorum sets", o->set_cnt);
     }
     dsdn_buffer_free(&buffer);
     return rc == DSDN_E_AGAIN ? DSDN_OK : rc;

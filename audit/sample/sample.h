@@ -45,7 +45,7 @@ struct sample {
     struct conduct disputes;  /* what validators did wrong if the sequencer is right */
     struct conduct unlisted;  /* signed roots of earlier batches for which `roots` has none */
     struct sampled *disputed; /* replayed to decide those; not counted above */
-    size_t disputed_cnt;
+    size_t disputed_cnt, disputed_cap;
 };
 
 /* Returns whether any option of sampling is given. */

@@ -9,6 +9,7 @@
  * from that batch's range.  This is done once, so that a chain of such roots cannot prolong a sample. */
 #include "audit/sample/sample.h"
 #include "audit/decide/words.h"
+#include "log/array.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -117,11 +118,10 @@ static struct stretch around(const struct sample *s, const struct misconduct *m,
 
 static int replay_stretch(struct sample *s, struct stretch stretch, struct dsdn_error *error)
 {
-    struct sampled *grown = realloc(s->disputed, (s->disputed_cnt + 1) * sizeof *grown);
-    if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the sample");
-    s->disputed = grown;
-    grown[s->disputed_cnt] = sample_span(s, stretch.first, stretch.last);
-    return sample_verify(s, &grown[s->disputed_cnt++], false, error);
+    if (!ARRAY_ADD(s->disputed, s->disputed_cnt, s->disputed_cap,
+                   sample_span(s, stretch.first, stretch.last)))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the sample");
+    return sample_verify(s, &s->disputed[s->disputed_cnt - 1], false, error);
 }
 
 /* Stretches that overlap are replayed as one. */

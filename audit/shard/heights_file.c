@@ -4,6 +4,7 @@
 
 #include "audit/list.h"
 #include "adapters/celestia/keep.h"
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <errno.h>
@@ -80,7 +81,8 @@ int height_decode(struct dsdn_view *rest, struct dsdn_buffer *blobs, struct dsdn
 
 static int add_block(struct heights *all, struct heights_block block, struct dsdn_error *error)
 {
-    if (LIST_MAKE_ROOM(all->blocks, all->block_cnt, all->block_cap, "blocks of heights", error)) return DSDN_E_NO_MEMORY;
+    if (!ARRAY_ROOM(all->blocks, all->block_cnt, all->block_cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu blocks of heights", all->block_cnt + 1);
     dsdn_sha256(all->loaded.bytes, all->loaded.len, block.hash);
     all->blocks[all->block_cnt++] = block;
     return DSDN_OK;

@@ -2,13 +2,13 @@
 #include "audit/audit.h"
 #include "audit/decide/words.h"
 #include "audit/shard/shard.h"
+#include "log/array.h"
 
 #include "audit/heights/confirm.h"
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
 #include "audit/plan/ignored.h"
 #include "audit/parallel/division.h"
-#include "audit/list.h"
 #include "net/clock.h"
 #include "log/text/plural.h"
 #include "net/url.h"
@@ -41,8 +41,8 @@ struct planner {
 
 static int add_border(struct planner *p, uint64_t at, uint64_t bytes, const char *checkpoint, struct dsdn_error *error)
 {
-    if (LIST_MAKE_ROOM(p->borders, p->border_cnt, p->border_cap, "borders of tasks", error)) return DSDN_E_NO_MEMORY;
-    p->borders[p->border_cnt++] = (struct border){at, bytes, checkpoint};
+    if (!ARRAY_ADD(p->borders, p->border_cnt, p->border_cap, (struct border){at, bytes, checkpoint}))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu borders of tasks", p->border_cnt + 1);
     return DSDN_OK;
 }
 

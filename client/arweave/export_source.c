@@ -2,6 +2,7 @@
 #include "client/arweave/export.h"
 
 #include "client/folders/private.h"
+#include "log/array.h"
 #include "sinks/arweave/manifest.h"
 #include "sinks/files/secrets.h"
 #include "sinks/gateway/http.h"
@@ -97,12 +98,7 @@ static int check_not_secret(const struct arweave_stage *stage, const struct arwe
 static int add_staged(struct arweave_export *x, const struct source *source, struct dsdn_error *error)
 {
     struct arweave_stage *stage = &x->server->stage;
-    if (x->cnt == x->cap) {
-        struct arweave_file *files = reallocarray(x->files, 2 * x->cap + 1, sizeof *files);
-        if (!files) return arweave_no_memory(error);
-        x->files = files;
-        x->cap = 2 * x->cap + 1;
-    }
+    if (!ARRAY_ROOM(x->files, x->cnt, x->cap)) return arweave_no_memory(error);
     struct arweave_file *file = &x->files[x->cnt++];
     *file = (struct arweave_file){.name = source->name ? strdup(source->name) : NULL,
                                   .data = {stage->len, source->size}};

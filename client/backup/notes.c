@@ -4,6 +4,7 @@
 #include "client/light.h"
 #include "client/money/rent.h"
 #include "client/servers.h"
+#include "log/array.h"
 #include "roles/amount.h"
 #include "roles/dsdn.h"
 #include "roles/storage/deposit.h"
@@ -25,7 +26,7 @@ struct rows {
         struct note_row row;
         bool is_deleted;
     } *items; /* by name; for free() */
-    size_t cnt;
+    size_t cnt, cap;
 };
 
 /* ---- names ---- */
@@ -71,10 +72,8 @@ static int list_rows(struct dsdn *a, struct dsdn_view subject, struct rows *rows
         const struct dsdn_row_object *o = dsdn_object_at(s, i);
         if (!dsdn_equal32(o->owner, a->key.public_key) || memcmp(o->root, rows->prefix, SERIAL_AT) != 0)
             continue;
-        struct found_row *more = reallocarray(rows->items, rows->cnt + 1, sizeof *more);
-        if (!more) return backup_no_memory(error);
-        rows->items = more;
-        struct found_row *found = &more[rows->cnt++];
+        if (!ARRAY_ROOM(rows->items, rows->cnt, rows->cap)) return backup_no_memory(error);
+        struct found_row *found = &rows->items[rows->cnt++];
         memcpy(found->row.name, o->root, NAME_LEN);
         memcpy(found->row.manifest, o->manifest, PIECE_LEN);
         found->is_deleted = o->deleted;

@@ -6,6 +6,7 @@
 
 #include "client/folders/backup.h"
 #include "client/folders/plan.h"
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <inttypes.h>
@@ -32,7 +33,7 @@ enum fact_kind {
 struct naming {
     struct backup_scan *scan;
     uint64_t *known; /* sorted */
-    size_t known_cnt;
+    size_t known_cnt, known_cap;
     size_t fact_cnt, left_out_bytes; /* that the new record has so far */
     struct folder_items other_links; /* to a file outside the backup, or to nothing */
 };
@@ -62,11 +63,10 @@ static int recall_result(struct naming *n, const struct backup_result *result, s
             n->left_out_bytes += strlen(result->left_out.items[i]);
     }
     if (!result->told.cnt || (!is_replaced && !folder_path_within(path, result->path))) return DSDN_OK;
-    uint64_t *known = reallocarray(n->known, n->known_cnt + result->told.cnt, sizeof *known);
-    if (!known) return backup_no_memory(error);
-    n->known = known;
+    if (!ARRAY_RESERVE(n->known, n->known_cap, n->known_cnt + result->told.cnt))
+        return backup_no_memory(error);
     for (size_t i = 0; i < result->told.cnt; i++)
-        known[n->known_cnt++] = strtoull(result->told.items[i], NULL, 16);
+        n->known[n->known_cnt++] = strtoull(result->told.items[i], NULL, 16);
     return DSDN_OK;
 }
 

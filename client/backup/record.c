@@ -2,6 +2,7 @@
 
 #include "client/folders/backup.h"
 #include "client/folders/private.h"
+#include "log/array.h"
 #include "log/text/number.h"
 #include "net/url.h"
 
@@ -47,13 +48,10 @@ void backup_record_free(struct backup_record *r)
 
 int backup_record_add(struct backup_record *r, struct backup_result *result, struct dsdn_error *error)
 {
-    struct backup_result *more = reallocarray(r->results, r->result_cnt + 1, sizeof *more);
-    if (!more) {
+    if (!ARRAY_ADD(r->results, r->result_cnt, r->result_cap, *result)) {
         backup_result_free(result);
         return backup_no_memory(error);
     }
-    r->results = more;
-    more[r->result_cnt++] = *result;
     *result = (struct backup_result){0};
     return DSDN_OK;
 }

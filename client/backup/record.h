@@ -61,7 +61,7 @@ struct backup_record {
     bool restic;       /* the bucket is a repository of restic */
     struct backup_plan plan;
     struct backup_result *results; /* oldest first; none is in the path of a later one */
-    size_t result_cnt;
+    size_t result_cnt, result_cap;
     struct word_list disputes; /* dispute.h */
     uint64_t settled;          /* the generation at which --force has last ended one */
     /* With restic: the digest of the packs and snapshots in that generation.  0: the repository is in doubt.

@@ -99,7 +99,7 @@ struct restic_part {
 /* Of two that overlap, the inner one comes later, and counts. */
 struct restic_parts {
     struct restic_part *items; /* for free(), also after a failure */
-    size_t cnt;
+    size_t cnt, cap;
 };
 
 int restic_parts(const struct backup_record *record, const char *path, struct restic_parts *parts,

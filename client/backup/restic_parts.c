@@ -3,6 +3,7 @@
 
 #include "client/folders/backup.h"
 #include "client/folders/private.h"
+#include "log/array.h"
 #include "log/text/date.h"
 
 #include <inttypes.h>
@@ -19,13 +20,10 @@ static int add_part(struct restic_parts *parts, struct restic_part part, const c
         part.path = wanted;
         part.is_whole = false;
     }
-    struct restic_part *items = reallocarray(parts->items, parts->cnt + 1, sizeof *items);
-    if (!items) return backup_no_memory(error);
     for (size_t i = 0; i < parts->cnt; i++)
-        if (!folder_path_within(items[i].path, part.path)) items[cnt++] = items[i];
-    items[cnt++] = part;
-    *parts = (struct restic_parts){items, cnt};
-    return DSDN_OK;
+        if (!folder_path_within(parts->items[i].path, part.path)) parts->items[cnt++] = parts->items[i];
+    parts->cnt = cnt;
+    return ARRAY_ADD(parts->items, parts->cnt, parts->cap, part) ? DSDN_OK : backup_no_memory(error);
 }
 
 int restic_parts(const struct backup_record *record, const char *path, struct restic_parts *parts,

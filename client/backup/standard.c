@@ -4,6 +4,7 @@
 #include "client/backup/patterns.h"
 #include "client/folders/backup.h"
 #include "client/folders/meter.h"
+#include "log/array.h"
 #include "roles/amount.h"
 #include "roles/duties/tier.h"
 #include "views/report.h"
@@ -54,13 +55,9 @@ static bool has_mark(const struct standard_marks *marks, uint32_t mark)
 static void add_mark(struct backup_standard *s, struct standard_marks *marks, uint32_t mark)
 {
     if (has_mark(marks, mark)) return;
-    uint32_t *items = reallocarray(marks->items, marks->cnt + 1, sizeof mark);
-    s->failed |= !items;
-    if (!items) return;
-    size_t at = marks->cnt++;
-    for (; at && items[at - 1] > mark; at--) items[at] = items[at - 1];
-    items[at] = mark;
-    marks->items = items;
+    size_t at = marks->cnt;
+    while (at && marks->items[at - 1] > mark) at--;
+    s->failed |= !ARRAY_INSERT(marks->items, marks->cnt, marks->cap, at, mark);
 }
 
 /* ---- terms ---- */
@@ -199,16 +196,12 @@ static void add_folder(struct backup_standard *s, const char *path, bool is_path
         return;
     }
     size_t at = place_of(s, path, strlen(path));
-    char *copy = strdup(path);
-    struct standard_folder *all = copy ? reallocarray(s->folders, s->folder_cnt + 1, sizeof *all) : NULL;
-    if (!all) {
-        free(copy);
+    const struct standard_folder folder = {.path = strdup(path), .is_path = is_path};
+    if (!folder.path || !ARRAY_INSERT(s->folders, s->folder_cnt, s->folder_cap, at, folder)) {
+        free(folder.path);
         s->failed = true;
         return;
     }
-    memmove(all + at + 1, all + at, (s->folder_cnt++ - at) * sizeof *all);
-    all[at] = (struct standard_folder){.path = copy, .is_path = is_path};
-    s->folders = all;
     s->has_changed = true;
 }
 

@@ -29,7 +29,7 @@ struct standard_folder {
 
 struct standard_marks {
     uint32_t *items; /* ascending */
-    size_t cnt;
+    size_t cnt, cap;
 };
 
 /* It starts zeroed. */
@@ -40,7 +40,7 @@ struct backup_standard {
     uint64_t terms[TERM_CNT];
     uint64_t stored_copies;          /* the fewest that any data of a snapshot had */
     struct standard_folder *folders; /* by path */
-    size_t folder_cnt;
+    size_t folder_cnt, folder_cap;
     struct standard_marks patterns, omissions; /* that are allowed */
 
     bool has_changed; /* enough to be stored again */

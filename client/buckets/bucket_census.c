@@ -1,5 +1,6 @@
 #include "client/buckets/bucket_census.h"
 
+#include "log/array.h"
 #include "roles/rent/queries.h"
 #include "sinks/buckets/volume.h"
 #include "sinks/buckets/volume_brief.h"
@@ -60,7 +61,7 @@ void client_bucket_census(struct client_space *s, const struct bucket_id *id, st
 
 struct calendar {
     struct locked_day *days;
-    size_t cnt;
+    size_t cnt, cap;
     bool no_memory;
 };
 
@@ -72,12 +73,8 @@ static void add_lock(void *self, const struct remote_volume *volume)
     if (!volume->locked_ms) return;
     while (at < c->cnt && c->days[at].until_ms / DAY_MS < day) at++;
     if (at == c->cnt || c->days[at].until_ms / DAY_MS != day) {
-        struct locked_day *more = realloc(c->days, (c->cnt + 1) * sizeof *more);
-        c->no_memory |= !more;
-        if (!more) return;
-        c->days = more;
-        memmove(more + at + 1, more + at, (c->cnt++ - at) * sizeof *more);
-        more[at] = (struct locked_day){0};
+        c->no_memory |= !ARRAY_INSERT(c->days, c->cnt, c->cap, at, (struct locked_day){0});
+        if (c->no_memory) return;
     }
     if (volume->locked_ms > c->days[at].until_ms) c->days[at].until_ms = volume->locked_ms;
     c->days[at].volumes++;

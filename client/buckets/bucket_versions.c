@@ -1,6 +1,7 @@
 #include "client/buckets/bucket_versions.h"
 
 #include "client/describe.h"
+#include "log/array.h"
 #include "sinks/buckets/lock.h"
 
 #include <stdlib.h>
@@ -67,12 +68,7 @@ static int collect(struct client_space *s, struct deleted_search *search, struct
                    struct dsdn_error *error)
 {
     for (int rc;; list->cnt++) {
-        if (list->cnt == list->cap) {
-            struct deleted_key *more = realloc(list->items, (2 * list->cap + 64) * sizeof *more);
-            if (!more) return fail_memory(error);
-            list->items = more;
-            list->cap = 2 * list->cap + 64;
-        }
+        if (!ARRAY_ROOM(list->items, list->cnt, list->cap)) return fail_memory(error);
         CLIENT_SPACE_AWAIT(rc, s, error, deleted_search_next(search, &list->items[list->cnt], error));
         if (rc || !list->items[list->cnt].entry) return rc;
     }

@@ -1,5 +1,6 @@
 #include "client/buckets/chunk_list.h"
 
+#include "log/array.h"
 #include "roles/storage/queries.h"
 
 #include <inttypes.h>
@@ -7,13 +8,8 @@
 
 static int append(struct chunk_list *list, const uint8_t key[32], struct dsdn_error *error)
 {
-    if (list->cnt == list->cap) {
-        uint32_t cap = list->cap ? 2 * list->cap : 4;
-        void *keys = realloc(list->keys, cap * sizeof *list->keys);
-        if (!keys) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u chunks", cap);
-        list->keys = keys;
-        list->cap = cap;
-    }
+    if (!ARRAY_ROOM(list->keys, list->cnt, list->cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u chunks", list->cnt + 1);
     memcpy(list->keys[list->cnt++], key, 32);
     return DSDN_OK;
 }

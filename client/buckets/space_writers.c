@@ -3,6 +3,7 @@
 #include "client/buckets/bucket_history.h"
 #include "client/buckets/bucket_lock.h"
 #include "client/gateways.h"
+#include "log/array.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
 #include "net/http.h"
@@ -28,7 +29,7 @@ struct inquiry {
     struct dsdn_error stopped;  /* about a gateway that does not run and has unpublished writes */
 
     struct bucket **buckets; /* that the query is about.  A space never frees its own */
-    size_t bucket_cnt;
+    size_t bucket_cnt, bucket_cap;
     bool no_memory;
     struct dsdn_error unreadable; /* about the buckets that are missing among them */
 };
@@ -141,12 +142,7 @@ static void add_bucket(void *self, struct bucket *bucket)
 {
     struct inquiry *q = self;
     if (q->query->bucket && strcmp(q->query->bucket, bucket_settings(bucket)->name) != 0) return;
-    struct bucket **more =
-        (struct bucket **)realloc((void *)q->buckets, (q->bucket_cnt + 1) * sizeof(struct bucket *));
-    q->no_memory |= !more;
-    if (!more) return;
-    q->buckets = more;
-    q->buckets[q->bucket_cnt++] = bucket;
+    q->no_memory |= !ARRAY_ADD(q->buckets, q->bucket_cnt, q->bucket_cap, bucket);
 }
 
 static int list_buckets(struct inquiry *q, struct dsdn_error *error)

@@ -4,6 +4,7 @@
 #include "client/buckets/bucket_history.h"
 #include "client/deploy/service/service.h"
 #include "client/work/workloads.h"
+#include "log/array.h"
 #include "roles/duties/tier.h"
 
 #include <errno.h>
@@ -263,7 +264,7 @@ static void note_name(void *self, struct bucket *bucket)
 
 static int list_named(struct store *s, const struct dsdn_text *names, struct deployment **list, size_t *cnt, struct dsdn_error *error)
 {
-    for (size_t at = 0; at < names->len; at += strlen(names->bytes + at) + 1) {
+    for (size_t at = 0, cap = 0; at < names->len; at += strlen(names->bytes + at) + 1) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         struct deployment d;
         int rc = store_select(s, names->bytes + at, &why);
@@ -272,10 +273,7 @@ static int list_named(struct store *s, const struct dsdn_text *names, struct dep
         if (rc && rc != DSDN_E_NOT_FOUND) agent_warn(s->client, TR(s->client, "warning: %s: %s"), names->bytes + at, why.message);
         if (rc) continue;
         if (d.intent.type == INTENT_SERVICE) services_remember(s->client, s->options->space, &d);
-        struct deployment *grown = reallocarray(*list, *cnt + 1, sizeof d);
-        if (!grown) return folder_no_memory(error);
-        *list = grown;
-        grown[(*cnt)++] = d;
+        if (!ARRAY_ADD(*list, *cnt, cap, d)) return folder_no_memory(error);
     }
     return DSDN_OK;
 }

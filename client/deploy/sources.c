@@ -1,5 +1,6 @@
 #include "client/deploy/sources.h"
 
+#include "log/array.h"
 #include "log/typed.h"
 #include "sinks/buckets/names.h"
 #include "sinks/patterns/private_files.h"
@@ -116,12 +117,7 @@ static int add(struct sources *s, const char *name, const char *rest, const stru
     if (s->cnt == FILES_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE,
                          "the project has more than %d files; list some in " EXCLUSIONS_FILE, FILES_MAX);
-    if (s->cnt == s->cap) {
-        struct source *files = reallocarray(s->files, 2 * s->cap + 64, sizeof *files);
-        if (!files) return folder_no_memory(error);
-        s->files = files;
-        s->cap = 2 * s->cap + 64;
-    }
+    if (!ARRAY_ROOM(s->files, s->cnt, s->cap)) return folder_no_memory(error);
     struct source *file = &s->files[s->cnt];
     *file = (struct source){.real = real ? real->name : NULL, .size = real ? real->size : 0};
     if (asprintf(&file->name, "%s%s", name, rest) < 0) return folder_no_memory(error);

@@ -2,6 +2,7 @@
 
 #include "client/folders/address.h"
 #include "client/folders/meter.h"
+#include "log/array.h"
 #include "net/http.h"
 #include "net/url.h"
 #include "roles/storage/chunk.h"
@@ -205,12 +206,7 @@ int store_keep(struct store *s, const struct bucket_entry *entry, struct dsdn_er
 {
     struct bucket_entry *copy = NULL;
     size_t len;
-    if (s->change_cnt == s->change_cap) {
-        struct bucket_change *changes = reallocarray(s->changes, 2 * (size_t)s->change_cap + 16, sizeof *changes);
-        if (!changes) return no_memory(error);
-        s->changes = changes;
-        s->change_cap = 2 * s->change_cap + 16;
-    }
+    if (!ARRAY_ROOM(s->changes, s->change_cnt, s->change_cap)) return no_memory(error);
     int rc = bucket_entry_len(entry, &len, error);
     if (rc) return rc;
     uint8_t *value = malloc(len);

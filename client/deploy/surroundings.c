@@ -2,6 +2,7 @@
 
 #include "client/deploy/layout.h"
 #include "client/images/context.h"
+#include "log/array.h"
 #include "log/io.h"
 #include "sinks/patterns/private_files.h"
 #include "views/report.h"
@@ -46,12 +47,8 @@ static int read_dotenv(struct surroundings *s, const char *path, const char *nam
 
 static int add_original(struct surroundings *s, const FTSENT *e, const char *name, struct dsdn_error *error)
 {
-    if (s->original_cnt == s->original_cap) {
-        struct original *grown = reallocarray(s->originals, 2 * s->original_cap + 64, sizeof *grown);
-        if (!grown) return dsdn_fail_errno(error, ENOMEM, "listing %.200s", name);
-        s->originals = grown;
-        s->original_cap = 2 * s->original_cap + 64;
-    }
+    if (!ARRAY_ROOM(s->originals, s->original_cnt, s->original_cap))
+        return dsdn_fail_errno(error, ENOMEM, "listing %.200s", name);
     struct original *o = &s->originals[s->original_cnt++];
     *o = (struct original){strdup(e->fts_path), strdup(name), .size = (uint64_t)e->fts_statp->st_size};
     s->originals_are_sorted = false;

@@ -1,6 +1,7 @@
 #include "client/files/spare.h"
 
 #include "client/files/probe.h"
+#include "log/array.h"
 #include "log/chunk_sections.h"
 #include "log/io.h"
 #include "roles/storage/queries.h"
@@ -33,7 +34,7 @@ struct sparing {
     struct dsdn_natural natural;
     struct dsdn_natural logged; /* without the census, as the nodes see it */
     struct contact *contacts; /* by row */
-    uint32_t contact_cnt, refusal_cnt;
+    uint32_t contact_cap, refusal_cnt;
     bool told; /* the user, that copies are sent */
 
     struct dsdn_file_chunk chunk; /* the current one */
@@ -67,13 +68,7 @@ static int no_memory(struct dsdn_error *error)
 static int update_nodes(struct sparing *p, struct dsdn_error *error)
 {
     if (!dsdn_natural_update(&p->natural, state_of(p)) || !dsdn_natural_update(&p->logged, state_of(p))) return no_memory(error);
-    if (p->natural.cnt <= p->contact_cnt) return DSDN_OK;
-    struct contact *contacts = realloc(p->contacts, p->natural.cnt * sizeof *contacts);
-    if (!contacts) return no_memory(error);
-    memset(contacts + p->contact_cnt, 0, (p->natural.cnt - p->contact_cnt) * sizeof *contacts);
-    p->contacts = contacts;
-    p->contact_cnt = p->natural.cnt;
-    return DSDN_OK;
+    return ARRAY_RESERVE_ZEROED(p->contacts, p->contact_cap, p->natural.cnt) ? DSDN_OK : no_memory(error);
 }
 
 /* ---- the census ---- */

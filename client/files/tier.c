@@ -4,6 +4,7 @@
 #include "client/files/files.h"
 #include "client/files/names.h"
 #include "client/files/probe.h"
+#include "log/array.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/layout.h"
 #include "views/tiers/level.h"
@@ -198,7 +199,7 @@ int client_tier_offer_bucket(struct client_space *s, const struct bucket *bucket
 
 struct holders {
     struct probe *probes; /* by node */
-    uint32_t cnt;
+    uint32_t cnt, cap;
     bool no_memory;
 };
 
@@ -213,14 +214,11 @@ static bool holder_responds(void *self, const uint8_t node[32])
     struct holders *h = self;
     const struct probe *known = h->cnt ? bsearch(node, h->probes, h->cnt, sizeof *known, by_node) : NULL;
     if (known) return known->result != PROBE_UNREACHABLE;
-    struct probe *grown = reallocarray(h->probes, h->cnt + 1, sizeof *grown);
-    h->no_memory |= !grown;
-    if (!grown) return true;
-    uint32_t at = h->cnt++;
-    for (; at && by_node(node, &grown[at - 1]) < 0; at--) grown[at] = grown[at - 1];
-    grown[at] = (struct probe){.result = PROBE_UNKNOWN};
-    memcpy(grown[at].node, node, 32);
-    h->probes = grown;
+    struct probe probe = {.result = PROBE_UNKNOWN};
+    memcpy(probe.node, node, 32);
+    uint32_t at = h->cnt;
+    while (at && by_node(node, &h->probes[at - 1]) < 0) at--;
+    h->no_memory |= !ARRAY_INSERT(h->probes, h->cnt, h->cap, at, probe);
     return true;
 }
 

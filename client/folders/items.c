@@ -1,6 +1,8 @@
 /* items.c: lists of files. */
 #include "client/folders/private.h"
 
+#include "log/array.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -20,13 +22,7 @@ static void prefault(const struct folder_items *list)
 
 int folder_items_add(struct folder_items *list, struct folder_item item, struct dsdn_error *error)
 {
-    if (list->cnt == list->cap) {
-        size_t cap = list->cap ? 2 * list->cap : 256;
-        struct folder_item *items = reallocarray(list->items, cap, sizeof *items);
-        if (!items) return folder_no_memory(error);
-        list->items = items;
-        list->cap = cap;
-    }
+    if (!ARRAY_ROOM(list->items, list->cnt, list->cap)) return folder_no_memory(error);
     if (!(item.file.name = strdup(item.file.name))) return folder_no_memory(error);
     prefault(list);
     list->items[list->cnt++] = item;

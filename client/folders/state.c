@@ -1,5 +1,6 @@
 #include "client/folders/state.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/private_dir.h"
@@ -66,15 +67,7 @@ static size_t record_len(const char *name)
 
 static bool append(struct folder_state *state, struct folder_record *record)
 {
-    if (state->cnt == state->cap) {
-        size_t cap = state->cap ? 2 * state->cap : 256;
-        void *grown = reallocarray((void *)state->records, cap, sizeof(struct folder_record *));
-        if (!grown) return false;
-        state->records = (struct folder_record **)grown;
-        state->cap = cap;
-    }
-    state->records[state->cnt++] = record;
-    return true;
+    return ARRAY_ADD(state->records, state->cnt, state->cap, record);
 }
 
 static int compare_records(const void *a, const void *b)

@@ -2,6 +2,7 @@
 
 #include "client/agent.h"
 #include "client/images/tree.h"
+#include "log/array.h"
 #include "log/hash.h"
 #include "log/store/remove_tree.h"
 #include "log/text/number.h"
@@ -29,7 +30,7 @@ struct build_cache {
     char folder[PATH_MAX - SUFFIX_ROOM], work[PATH_MAX];
     uint64_t limit_bytes;
     int *held; /* locked descriptors */
-    size_t held_cnt;
+    size_t held_cnt, held_cap;
 };
 
 /* ---- locks ---- */
@@ -51,10 +52,8 @@ static int open_locked(const char *path, int flags, int operation)
 
 static int hold(struct build_cache *cache, int fd, struct dsdn_error *error)
 {
-    int *held = reallocarray(cache->held, cache->held_cnt + 1, sizeof *held);
-    if (!held) return close(fd), dsdn_fail_errno(error, ENOMEM, "opening the image cache");
-    cache->held = held;
-    held[cache->held_cnt++] = fd;
+    if (!ARRAY_ADD(cache->held, cache->held_cnt, cache->held_cap, fd))
+        return close(fd), dsdn_fail_errno(error, ENOMEM, "opening the image cache");
     return DSDN_OK;
 }
 

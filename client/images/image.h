@@ -24,7 +24,7 @@ enum { LOCAL_LAYERS_MAX = 4, LOCAL_NAME_CAP = 64, LOCAL_PLATFORM_CAP = 128 };
 /* Owned strings.  `items` is NULL, or ends with NULL. */
 struct word_list {
     char **items;
-    size_t cnt;
+    size_t cnt, cap;
     bool failed; /* a word was lost for lack of memory */
 };
 

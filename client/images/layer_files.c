@@ -3,6 +3,7 @@
 
 #include "client/images/build.h"
 #include "client/images/context.h"
+#include "log/array.h"
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/store/remove_tree.h"
@@ -40,12 +41,8 @@ static int malformed(const struct listing *l, struct dsdn_error *error)
 static int add_file(struct listing *l, struct layer_file file, struct dsdn_error *error)
 {
     struct layer_files *list = l->list;
-    if (list->cnt == list->cap) {
-        struct layer_file *files = reallocarray(list->files, 2 * list->cap + 64, sizeof *files);
-        if (!files) return dsdn_fail_errno(error, ENOMEM, "listing a layer");
-        list->files = files;
-        list->cap = 2 * list->cap + 64;
-    }
+    if (!ARRAY_ROOM(list->files, list->cnt, list->cap))
+        return dsdn_fail_errno(error, ENOMEM, "listing a layer");
     file.content.name = file.path = strdup(l->path);
     if (!file.path) return dsdn_fail_errno(error, ENOMEM, "listing a layer");
     list->files[list->cnt++] = file;

@@ -1,5 +1,7 @@
 #include "client/images/image.h"
 
+#include "log/array.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,19 +10,17 @@
 void word_list_add(struct word_list *list, const char *format, ...)
 {
     va_list arguments;
-    char **items = reallocarray(list->items, list->cnt + 2, sizeof *items);
-    if (!items) {
+    if (!ARRAY_RESERVE(list->items, list->cap, list->cnt + 2)) {
         list->failed = true;
         return;
     }
-    list->items = items;
     va_start(arguments, format);
-    if (vasprintf(&items[list->cnt], format, arguments) < 0)
+    if (vasprintf(&list->items[list->cnt], format, arguments) < 0)
         list->failed = true;
     else
         list->cnt++;
     va_end(arguments);
-    items[list->cnt] = NULL;
+    list->items[list->cnt] = NULL;
 }
 
 void word_list_extend(struct word_list *list, const char *const *words)

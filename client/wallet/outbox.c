@@ -1,6 +1,7 @@
 #include "client/wallet/outbox.h"
 
 #include "client/agent.h"
+#include "log/array.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -42,13 +43,8 @@ static bool decode(const uint8_t *bytes, size_t len, const uint8_t genesis[32], 
 
 static int append(struct outbox *box, const struct outbox_entry *entry, struct dsdn_error *error)
 {
-    if (box->cnt == box->cap) {
-        struct outbox_entry *grown = reallocarray(box->entries, 2 * box->cap + 16, sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the wallet's transactions");
-        box->entries = grown;
-        box->cap = 2 * box->cap + 16;
-    }
-    box->entries[box->cnt++] = *entry;
+    if (!ARRAY_ADD(box->entries, box->cnt, box->cap, *entry))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the wallet's transactions");
     return DSDN_OK;
 }
 

@@ -1,6 +1,8 @@
 /* changes.c: notes what is written to /data. */
 #include "guest/disk/private.h"
 
+#include "log/array.h"
+
 #include <errno.h>
 #include <pthread.h>
 #include <search.h>
@@ -123,12 +125,7 @@ bool changes_note_write(const struct node *node, uint64_t begin, uint64_t end)
     struct written *written = note(node);
     if (!written) return false;
     holds_protect(node, begin, end);
-    size_t len = end / BLOCK / 8 + 1;
-    if (len > written->bits_len) {
-        written->bits = must(realloc(written->bits, len));
-        memset(written->bits + written->bits_len, 0, len - written->bits_len);
-        written->bits_len = len;
-    }
+    must_fit(ARRAY_RESERVE_ZEROED(written->bits, written->bits_len, end / BLOCK / 8 + 1));
     for (uint64_t i = begin / BLOCK; i * BLOCK < end; i++) {
         changes.blocks += !(written->bits[i / 8] >> i % 8 & 1);
         written->bits[i / 8] |= (uint8_t)(1 << i % 8);

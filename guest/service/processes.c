@@ -1,6 +1,8 @@
 /* processes.c: signals groups of processes, and freezes them all. */
 #include "guest/service/service.h"
 
+#include "log/array.h"
+
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -47,8 +49,7 @@ static void stop_process(struct frozen *frozen, pid_t pid)
     kill(pid, SIGSTOP);
     for (size_t i = 0; i < frozen->cnt; i++)
         if (frozen->pids[i] == pid) return;
-    frozen->pids = must(reallocarray(frozen->pids, frozen->cnt + 1, sizeof pid));
-    frozen->pids[frozen->cnt++] = pid;
+    must_fit(ARRAY_ADD(frozen->pids, frozen->cnt, frozen->cap, pid));
 }
 
 /* A child is stopped after its parent and continued before it, so that no shell sees its job stop.  Returns
@@ -84,5 +85,5 @@ void thaw(struct frozen *frozen)
 {
     while (frozen->cnt) kill(frozen->pids[--frozen->cnt], SIGCONT);
     free(frozen->pids);
-    frozen->pids = NULL;
+    *frozen = (struct frozen){0};
 }

@@ -1,5 +1,7 @@
 #include "guest/service/service.h"
 
+#include "log/array.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -25,10 +27,7 @@ uint8_t *records_add(struct records *r, enum dsdn_guest_record type, size_t len)
 {
     size_t at = r->out_len;
     r->out_len += HEAD + len;
-    if (r->out_len > r->out_cap) {
-        r->out_cap = r->out_len + r->out_len / 2;
-        r->out = must(realloc(r->out, r->out_cap));
-    }
+    must_fit(ARRAY_RESERVE(r->out, r->out_cap, r->out_len));
     r->out[at] = (uint8_t)type;
     dsdn_store32(r->out + at + 1, (uint32_t)len);
     return r->out + at + HEAD;

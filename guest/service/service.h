@@ -162,7 +162,7 @@ size_t signal_session(pid_t session, int signal);
 
 struct frozen {
     pid_t *pids;
-    size_t cnt;
+    size_t cnt, cap;
 };
 
 /* freeze stops every process.  Call thaw after a failure too. */

@@ -1,6 +1,8 @@
 /* tree.c: the entries of a tree, and their indexes. */
 #include "guest/service/tree.h"
 
+#include "log/array.h"
+
 #include <assert.h>
 #include <search.h>
 #include <stdlib.h>
@@ -187,11 +189,7 @@ struct list {
 
 static void append(struct list *list, struct tree_entry *entry)
 {
-    if (list->cnt == list->cap) {
-        list->cap = 2 * list->cap + 64;
-        list->entries = must(reallocarray(list->entries, list->cap, sizeof(struct tree_entry *)));
-    }
-    list->entries[list->cnt++] = entry;
+    must_fit(ARRAY_ADD(list->entries, list->cnt, list->cap, entry));
 }
 
 static void append_in_order(const void *node, VISIT when, void *list)

@@ -1,5 +1,6 @@
 /* connection.c: OpenSSL reads from and writes to two buffers, so that one system call moves several records.  The buffers
  * exist only while they hold bytes. */
+#include "log/array.h"
 #include "net/link/private.h"
 #include "net/link/quic/endpoint.h"
 
@@ -56,12 +57,7 @@ static void buffer_clear(struct buffer *b)
 
 static bool buffer_reserve(struct buffer *b, size_t len)
 {
-    if (b->cap - b->end >= len) return true;
-    uint8_t *bytes = realloc(b->bytes, b->end + len);
-    if (!bytes) return false;
-    b->bytes = bytes;
-    b->cap = b->end + len;
-    return true;
+    return ARRAY_RESERVE(b->bytes, b->cap, b->end + len);
 }
 
 /* The first reason stays. */

@@ -1,6 +1,7 @@
 /* websocket.c: wslay decodes from and encodes into memory, so that one system call moves many frames. */
 #include "net/link/websocket.h"
 
+#include "log/array.h"
 #include "net/clock.h"
 #include "net/rate.h"
 
@@ -29,7 +30,7 @@ struct websocket {
     struct rate idle_frames;
 
     uint8_t *out; /* NULL while nothing waits for the socket */
-    size_t out_at, out_end;
+    size_t out_at, out_end, out_cap;
     bool holds_byte; /* see write_data */
     const char *failure;
 };
@@ -79,16 +80,15 @@ static bool flush(struct websocket *w)
     if (w->out_at < w->out_end) return true;
     free(w->out);
     w->out = NULL;
-    w->out_at = w->out_end = 0;
+    w->out_at = w->out_end = w->out_cap = 0;
     return true;
 }
 
 static bool send_frame(struct websocket *w, uint8_t opcode, const uint8_t *bytes, size_t len)
 {
     struct wslay_frame_iocb frame = {.fin = 1, .opcode = opcode, .payload_length = len, .mask = w->is_client, .data = bytes, .data_length = len};
-    uint8_t *out = realloc(w->out, w->out_end + FRAME_HEAD_MAX + len);
-    if (out) w->out = out;
-    if (!out || wslay_frame_send(w->frames, &frame) != (ssize_t)len) return fail(w, "out of memory");
+    if (!ARRAY_RESERVE(w->out, w->out_cap, w->out_end + FRAME_HEAD_MAX + len) || wslay_frame_send(w->frames, &frame) != (ssize_t)len)
+        return fail(w, "out of memory");
     return flush(w);
 }
 

@@ -1,5 +1,7 @@
 #include "net/mux/call.h"
 
+#include "log/array.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -53,12 +55,7 @@ static const char *collect(struct mux_call *c)
     struct mux_response *r = &c->response;
     size_t len = mux_peek(c->stream, NULL);
     if (len > c->response_max - r->len) return "the response is too long";
-    if (r->len + len >= c->response_cap) {
-        c->response_cap = 2 * r->len + len + 1;
-        uint8_t *bytes = realloc(r->bytes, c->response_cap);
-        if (!bytes) return "out of memory";
-        r->bytes = bytes;
-    }
+    if (!ARRAY_RESERVE(r->bytes, c->response_cap, r->len + len + 1)) return "out of memory";
     r->len += mux_read(c->stream, r->bytes + r->len, len);
     r->bytes[r->len] = 0;
     return NULL;

@@ -1,5 +1,7 @@
 #include "net/mux/mux.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -98,15 +100,9 @@ static void store32(uint8_t *p, uint32_t value)
 static uint8_t *buffer_extend(struct buffer *b, size_t len)
 {
     if (b->at + b->len + len > b->cap) {
-        size_t cap = 2 * b->len + len;
         if (b->len) memmove(b->bytes, b->bytes + b->at, b->len);
         b->at = 0;
-        if (cap > b->cap) {
-            uint8_t *bytes = realloc(b->bytes, cap);
-            if (!bytes) return NULL;
-            b->bytes = bytes;
-            b->cap = cap;
-        }
+        if (!ARRAY_RESERVE(b->bytes, b->cap, 2 * b->len + len)) return NULL; /* twice, so that moves are rare */
     }
     b->len += len;
     return b->bytes + b->at + b->len - len;
@@ -194,13 +190,7 @@ static bool is_own_id(const struct mux *m, uint32_t id)
 
 static struct mux_stream *add_stream(struct mux *m, uint32_t id)
 {
-    if (m->stream_cnt == m->stream_cap) {
-        size_t cap = 2 * m->stream_cap + 8;
-        struct mux_stream **streams = realloc(m->streams, cap * sizeof(struct mux_stream *));
-        if (!streams) return NULL;
-        m->streams = streams;
-        m->stream_cap = cap;
-    }
+    if (!ARRAY_ROOM(m->streams, m->stream_cnt, m->stream_cap)) return NULL;
     struct mux_stream *s = malloc(sizeof *s);
     if (!s) return NULL;
     *s = (struct mux_stream){.mux = m, .id = id, .window = MUX_WINDOW, .credit = MUX_WINDOW};

@@ -4,23 +4,13 @@
 
 #include "phantom/dag/graph.h"
 
-void *phantom_dag_reserve(struct phantom_dag *dag, void *items, uint32_t *cap, uint32_t needed, size_t size)
-{
-    if (needed <= *cap) return items;
-    uint32_t larger = needed + needed / 2 + 2;
-    void *moved = realloc(items, larger * size);
-    if (moved) *cap = larger;
-    else dag->failure = PHANTOM_DAG_NO_MEMORY;
-    return moved;
-}
+#include "log/array.h"
 
 static bool open_lane(struct phantom_dag *dag, uint32_t seat, const struct phantom_step *self_parent)
 {
     uint32_t had = dag->lane_cap;
-    struct lane *lanes = phantom_dag_reserve(dag, dag->lanes, &dag->lane_cap, dag->lane_cnt + 1, sizeof *lanes);
-    if (!lanes) return false;
-    dag->lanes = lanes;
-    struct lane *lane = &lanes[dag->lane_cnt++];
+    if (!phantom_dag_fits(dag, ARRAY_ROOM(dag->lanes, dag->lane_cnt, dag->lane_cap))) return false;
+    struct lane *lane = &dag->lanes[dag->lane_cnt++];
     *lane = (struct lane){.seat = seat};
     if (self_parent) {
         lane->parent_lane = self_parent->lane;
@@ -86,9 +76,7 @@ static void keep_step(struct phantom_dag *dag, const struct phantom_step *step, 
 {
     struct lane *lane = &dag->lanes[step->lane];
     uint32_t open_cnt = lane->length - lane->received;
-    struct open_step **all = phantom_dag_reserve(dag, lane->open, &lane->open_cap, open_cnt + 1, sizeof(void *));
-    if (!all) return;
-    lane->open = all;
+    if (!phantom_dag_fits(dag, ARRAY_ROOM(lane->open, open_cnt, lane->open_cap))) return;
     struct open_step *open = malloc(sizeof *open + step->lane_cnt * sizeof open->clock[0]);
     if (!open) {
         dag->failure = PHANTOM_DAG_NO_MEMORY;

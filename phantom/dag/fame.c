@@ -4,6 +4,8 @@
 
 #include "phantom/dag/graph.h"
 
+#include "log/array.h"
+
 struct ballot {
     bool yes, decisive;
 };
@@ -22,12 +24,8 @@ static struct ballot vote(const struct phantom_dag *dag, const struct witness *v
 
 static void record_yes(struct phantom_dag *dag, struct witness *x, uint32_t n, uint32_t seat)
 {
-    uint32_t at = n - dag->first_votes, had = x->yes_cnt;
-    uint64_t *yes = phantom_dag_reserve(dag, x->yes, &x->yes_cnt, at + 1, sizeof *yes);
-    if (!yes) return;
-    memset(yes + had, 0, (x->yes_cnt - had) * sizeof *yes);
-    yes[at] |= seat_bit(seat);
-    x->yes = yes;
+    uint32_t at = n - dag->first_votes;
+    if (phantom_dag_fits(dag, ARRAY_RESERVE_ZEROED(x->yes, x->yes_cnt, at + 1))) x->yes[at] |= seat_bit(seat);
 }
 
 /* Lets a witness of elections[at] vote on all undecided witnesses.  A new witness may decide them.  Its votes are recorded only
@@ -76,16 +74,12 @@ void phantom_fame_add(struct phantom_dag *dag, const struct phantom_step *step, 
 {
     if (step->round < dag->round) return;
     uint32_t at = step->round - dag->round;
-    struct election *elections = phantom_dag_reserve(dag, dag->elections, &dag->election_cap, at + 1, sizeof *elections);
-    if (!elections) return;
-    dag->elections = elections;
-    while (dag->election_cnt <= at) elections[dag->election_cnt++] = (struct election){0};
+    if (!phantom_dag_fits(dag, ARRAY_ROOM(dag->elections, at, dag->election_cap))) return;
+    while (dag->election_cnt <= at) dag->elections[dag->election_cnt++] = (struct election){0};
 
-    struct election *election = &elections[at];
-    struct witness *witnesses = phantom_dag_reserve(dag, election->witnesses, &election->cap, election->cnt + 1, sizeof *witnesses);
-    if (!witnesses) return;
-    election->witnesses = witnesses;
-    struct witness *witness = &witnesses[election->cnt++];
+    struct election *election = &dag->elections[at];
+    if (!phantom_dag_fits(dag, ARRAY_ROOM(election->witnesses, election->cnt, election->cap))) return;
+    struct witness *witness = &election->witnesses[election->cnt++];
     *witness = (struct witness){.step = open, .seat = step->seat, .lane = step->lane, .position = step->position, .coin = coin,
                                 .strongly_sees = step->strong[1], .fame = initial_fame(dag, at)};
     if (witness->fame == FAME_UNDECIDED) election->undecided++;

@@ -81,8 +81,12 @@ static inline const uint32_t *step_clock(const struct phantom_step *step)
     return (const uint32_t *)(step->lanes + 2 * (size_t)step->lane_cnt);
 }
 
-/* Returns `items` with room for `needed` of them, or NULL after recording the failure. */
-void *phantom_dag_reserve(struct phantom_dag *dag, void *items, uint32_t *cap, uint32_t needed, size_t size);
+/* Returns `fits`, after recording a lack of memory if it is false. */
+static inline bool phantom_dag_fits(struct phantom_dag *dag, bool fits)
+{
+    if (!fits) dag->failure = PHANTOM_DAG_NO_MEMORY;
+    return fits;
+}
 
 /* step.c: computes a step from its parents, which may be NULL.  The caller has set seat, lane, position and lane_cnt.  With
  * `real`, witnesses that it strongly sees are reported to phantom_fame_count. */

@@ -4,6 +4,8 @@
 
 #include "phantom/dag/graph.h"
 
+#include "log/array.h"
+
 struct jury {
     const struct witness *judges[PHANTOM_DAG_SEATS_MAX];
     uint32_t cnt;
@@ -38,10 +40,8 @@ static bool collect_chain(struct phantom_dag *dag, struct jury *jury, uint32_t j
     uint32_t start = jury->starts[judge], end = start, position = jury->judges[judge]->position;
     const struct lane *lane = &dag->lanes[jury->judges[judge]->lane];
     while (position > lane->received) {
-        const struct open_step **chains = phantom_dag_reserve(dag, jury->chains, &jury->chain_cap, end + 1, sizeof(void *));
-        if (!chains) return false;
-        jury->chains = chains;
-        chains[end++] = lane->open[position - lane->received - 1];
+        if (!phantom_dag_fits(dag, ARRAY_ROOM(jury->chains, end, jury->chain_cap))) return false;
+        jury->chains[end++] = lane->open[position - lane->received - 1];
         if (--position) continue;
         position = lane->parent_position;
         lane = &dag->lanes[lane->parent_lane];
@@ -103,10 +103,8 @@ static bool receive_lane(struct phantom_dag *dag, const struct jury *jury, uint3
     for (uint32_t position = lane->received + 1; position <= prefix; position++) {
         const struct open_step *step = lane->open[position - lane->received - 1];
         if (!step->last) continue;
-        struct phantom_received *all = phantom_dag_reserve(dag, dag->received, &dag->received_cap, *cnt + 1, sizeof *all);
-        if (!all) return false;
-        dag->received = all;
-        struct phantom_received *vertex = &all[(*cnt)++];
+        if (!phantom_dag_fits(dag, ARRAY_ROOM(dag->received, *cnt, dag->received_cap))) return false;
+        struct phantom_received *vertex = &dag->received[(*cnt)++];
         memcpy(vertex->id, step->id, sizeof vertex->id);
         vertex->seat = lane->seat;
         vertex->generation = step->generation;

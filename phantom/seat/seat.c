@@ -3,6 +3,8 @@
 
 #include "phantom/seat/internal.h"
 
+#include "log/array.h"
+
 enum { SYNC_MS = 1000 };
 
 int phantom_seat_stop(struct phantom_seat *seat, int rc)
@@ -25,13 +27,8 @@ static int report(const struct phantom_seat *seat, struct dsdn_error *error)
 
 uint8_t *phantom_buffer_add(struct phantom_seat *seat, struct buffer *buffer, const void *bytes, size_t len)
 {
-    if (!buffer->bytes || len > buffer->cap - buffer->len) {
-        size_t cap = buffer->len + len + buffer->len / 2 + 16;
-        uint8_t *larger = realloc(buffer->bytes, cap);
-        if (!larger) return phantom_seat_out_of_memory(seat), NULL;
-        buffer->bytes = larger;
-        buffer->cap = cap;
-    }
+    /* One byte more, so that even the end of an empty buffer is not NULL. */
+    if (!ARRAY_RESERVE(buffer->bytes, buffer->cap, buffer->len + len + 1)) return phantom_seat_out_of_memory(seat), NULL;
     uint8_t *end = buffer->bytes + buffer->len;
     if (bytes) memcpy(end, bytes, len);
     buffer->len += len;

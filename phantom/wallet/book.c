@@ -1,5 +1,6 @@
 #include "phantom/wallet/book.h"
 
+#include "log/array.h"
 #include "phantom/wallet/silent.h"
 
 #include <sodium.h>
@@ -34,12 +35,7 @@ const struct phantom_book_entry *phantom_book_find(const struct phantom_book *bo
 static int insert(struct phantom_book *book, const struct phantom_book_entry *added, size_t cnt, struct dsdn_error *error)
 {
     size_t total = book->entry_cnt + cnt;
-    if (total > book->entry_cap) {
-        struct phantom_book_entry *grown = realloc(book->entries, 2 * total * sizeof *grown);
-        if (!grown) return no_memory(error);
-        book->entries = grown;
-        book->entry_cap = 2 * total;
-    }
+    if (!ARRAY_RESERVE(book->entries, book->entry_cap, total)) return no_memory(error);
     while (cnt--) {
         size_t place = place_of(book, added[cnt].lock);
         memmove(book->entries + place + cnt + 1, book->entries + place, (book->entry_cnt - place) * sizeof *added);

@@ -1,5 +1,6 @@
 #include "roles/authority/allowance.h"
 
+#include "log/array.h"
 #include "log/chunk_tree.h"
 #include "roles/amount.h"
 #include "roles/authority/row_set.h"
@@ -12,13 +13,8 @@
 
 bool dsdn_allowance_reserve(struct dsdn_allowance *a, const struct dsdn_state *s)
 {
-    void *owners = dsdn_rows_grow(a->owners, &a->owner_cap, s->tables[dsdn_sys_TABLE_nonce].row_end + 1,
-                                  sizeof *a->owners);
-    void *chunks =
-        dsdn_rows_grow(a->chunks, &a->chunk_cap, s->tables[dsdn_TABLE_chunk].row_end, sizeof *a->chunks);
-    if (owners) a->owners = owners;
-    if (chunks) a->chunks = chunks;
-    return owners && chunks;
+    return ARRAY_RESERVE_ZEROED(a->owners, a->owner_cap, s->tables[dsdn_sys_TABLE_nonce].row_end + 1) &&
+           ARRAY_RESERVE_ZEROED(a->chunks, a->chunk_cap, s->tables[dsdn_TABLE_chunk].row_end + 1);
 }
 
 void dsdn_allowance_free(struct dsdn_allowance *a)

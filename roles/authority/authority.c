@@ -1,5 +1,6 @@
 #include "roles/authority/planner.h"
 
+#include "log/array.h"
 #include "roles/attestation/queries.h"
 #include "roles/authority/moves.h"
 #include "roles/authority/receipts.h"
@@ -156,9 +157,9 @@ static int begin_look(struct dsdn_authority *a, const struct dsdn_state *s, uint
     a->planned.cnt = a->closing.cnt = 0;
     a->planned.limit = a->closing.limit = a->options.events_max;
     a->probing = false;
-    struct node_load *loads = dsdn_rows_grow(a->loads, &a->load_cap, nodes, sizeof *loads);
-    if (!loads) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u nodes", nodes);
-    a->loads = memset(loads, 0, nodes * sizeof *loads);
+    if (!ARRAY_RESERVE_ZEROED(a->loads, a->load_cap, nodes + 1))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u nodes", nodes);
+    memset(a->loads, 0, nodes * sizeof *a->loads);
     a->away_cnt = 0;
     if (plans_in_full(s)) absent_find(a, s);
     if (!backlog_update(a, s, time_ms))

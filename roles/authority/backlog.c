@@ -5,6 +5,7 @@
  * was loaded anew, which costs far more. */
 #include "roles/authority/planner.h"
 
+#include "log/array.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
@@ -136,9 +137,7 @@ static void scan(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t 
 static bool reserve(struct backlog *b, const struct dsdn_state *s)
 {
     uint32_t chunks = s->tables[dsdn_TABLE_chunk].row_end;
-    struct backoff *backoffs = dsdn_rows_grow(b->backoffs, &b->backoff_cap, chunks, sizeof *backoffs);
-    if (!backoffs) return false;
-    b->backoffs = backoffs;
+    if (!ARRAY_RESERVE_ZEROED(b->backoffs, b->backoff_cap, chunks + 1)) return false;
     for (uint32_t i = 0; i < WORK_LISTS; i++)
         if (!dsdn_row_set_reserve(&b->lists[i], chunks)) return false;
     return dsdn_row_set_reserve(&b->erasable, s->tables[dsdn_TABLE_object].row_end);

@@ -1,5 +1,6 @@
 #include "roles/authority/dispatch.h"
 
+#include "log/array.h"
 #include "roles/amount.h"
 #include "roles/book/queries.h"
 #include "roles/registry/queries.h"
@@ -20,12 +21,7 @@ int dsdn_dispatch_begin(struct dsdn_dispatch *d, const struct dsdn_state *s, str
 {
     uint32_t workers = s->tables[dsdn_TABLE_worker].row_end, rows = workers + s->tables[dsdn_TABLE_contract].row_end;
     for (int i = 0; i < DSDN_DISPATCH_LINES; i++) d->lines[i].left = 0;
-    if (d->cap < rows) {
-        uint16_t *grown = realloc(d->given, rows * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u workers", workers);
-        d->given = grown;
-        d->cap = rows;
-    }
+    if (!ARRAY_RESERVE(d->given, d->cap, rows)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u workers", workers);
     if (!workers) return DSDN_OK;
     memset(d->given, 0, rows * sizeof *d->given);
     for (int i = 0; i < DSDN_DISPATCH_LINES; i++) {

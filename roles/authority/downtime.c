@@ -1,5 +1,6 @@
 #include "roles/authority/downtime.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "roles/authority/liveness.h"
 
@@ -63,8 +64,8 @@ int dsdn_downtime_load(struct dsdn_liveness *l, const uint8_t *bytes, size_t len
     dsdn_tagged(TAG, bytes, cnt * RECORD_LEN, hash);
     if (len % RECORD_LEN != HASH_LEN || !dsdn_equal32(hash, bytes + len - HASH_LEN))
         return dsdn_fail(error, DSDN_E_FORMAT, "the file is damaged");
-    l->nodes = calloc(cnt + 1, sizeof *l->nodes);
-    if (!l->nodes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %zu nodes", cnt);
+    if (!ARRAY_RESERVE_ZEROED(l->nodes, l->cap, cnt + 1))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %zu nodes", cnt);
     for (; l->cnt < cnt; l->cnt++, bytes += RECORD_LEN) {
         struct dsdn_node_health *h = &l->nodes[l->cnt];
         memcpy(h->id, bytes, 32);

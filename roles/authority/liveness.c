@@ -1,5 +1,6 @@
 #include "roles/authority/liveness.h"
 
+#include "log/array.h"
 #include "roles/amount.h"
 #include "roles/reducers.h"
 #include "roles/registry/queries.h"
@@ -32,7 +33,7 @@ void dsdn_liveness_free(struct dsdn_liveness *l)
 {
     free(l->nodes);
     l->nodes = NULL;
-    l->cnt = 0;
+    l->cnt = l->cap = 0;
     free(l->transfers.items);
     l->transfers = (struct dsdn_transfers){.items = NULL};
 }
@@ -140,9 +141,8 @@ static bool add_new_nodes(struct dsdn_liveness *l, const struct dsdn_state *s)
     uint32_t cnt = l->cnt;
     for (uint32_t row = 0; row < rows; row++) cnt += worth_watching(s, row) && !lookup(l, dsdn_node_at(s, row)->id);
     if (cnt == l->cnt) return true;
-    struct dsdn_node_health *nodes = realloc(l->nodes, cnt * sizeof *nodes);
-    if (!nodes) return false;
-    l->nodes = nodes;
+    if (!ARRAY_RESERVE(l->nodes, l->cap, cnt)) return false;
+    struct dsdn_node_health *nodes = l->nodes;
     for (uint32_t row = 0, at = l->cnt; row < rows; row++) {
         if (!worth_watching(s, row) || lookup(l, dsdn_node_at(s, row)->id)) continue;
         nodes[at] = (struct dsdn_node_health){.watched = false};

@@ -122,7 +122,7 @@ struct dsdn_liveness {
     uint64_t random;     /* a secret seed */
     uint32_t probes_max; /* that the caller runs at once; 0: no limit */
     struct dsdn_node_health *nodes; /* sorted by id */
-    uint32_t cnt, running[DSDN_LANES];
+    uint32_t cnt, cap, running[DSDN_LANES];
     struct dsdn_liveness_clock now;
     uint64_t grace_ms, batch_ms, survey_ticks;
     uint64_t surveyed_ms;       /* batch time of the last survey */

@@ -1,23 +1,12 @@
 #include "roles/authority/row_set.h"
 
-#include <stdlib.h>
+#include "log/array.h"
 
-void *dsdn_rows_grow(void *items, uint32_t *cap, uint32_t want, size_t size)
-{
-    if (items && want <= *cap) return items;
-    uint32_t grown_cap = want + want / 4 + 1;
-    uint8_t *grown = realloc(items, grown_cap * size);
-    if (!grown) return NULL;
-    memset(grown + *cap * size, 0, (grown_cap - *cap) * size);
-    *cap = grown_cap;
-    return grown;
-}
+#include <stdlib.h>
 
 bool dsdn_row_set_reserve(struct dsdn_row_set *set, uint32_t rows)
 {
-    uint64_t *bits = dsdn_rows_grow(set->bits, &set->words, rows / 64 + 1, sizeof *bits);
-    if (bits) set->bits = bits;
-    return bits != NULL;
+    return ARRAY_RESERVE_ZEROED(set->bits, set->words, rows / 64 + 1);
 }
 
 void dsdn_row_set_free(struct dsdn_row_set *set)

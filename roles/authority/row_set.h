@@ -12,10 +12,6 @@ struct dsdn_row_set {
     uint32_t start, end; /* rows at which the current slice begins, and the next one */
 };
 
-/* Enlarges an array to at least `want` items, of which the new ones are zero.  NULL: no memory, and it stays
- * as it was. */
-void *dsdn_rows_grow(void *items, uint32_t *cap, uint32_t want, size_t size);
-
 /* False: no memory. */
 bool dsdn_row_set_reserve(struct dsdn_row_set *set, uint32_t rows);
 void dsdn_row_set_free(struct dsdn_row_set *set);

@@ -1,5 +1,6 @@
 #include "roles/authority/transfers.h"
 
+#include "log/array.h"
 #include "roles/amount.h"
 #include "roles/authority/row_set.h"
 #include "roles/storage/queries.h"
@@ -43,13 +44,9 @@ static struct dsdn_watched_transfer *find(const struct dsdn_transfers *t, const 
 static struct dsdn_watched_transfer *insert(struct dsdn_transfers *t, const void *key)
 {
     uint32_t at = position_of(t, key);
-    struct dsdn_watched_transfer *items = dsdn_rows_grow(t->items, &t->cap, t->cnt + 1, sizeof *items);
-    if (!items) return NULL;
-    t->items = items;
-    memmove(items + at + 1, items + at, (t->cnt++ - at) * sizeof *items);
-    items[at] = (struct dsdn_watched_transfer){.noted = false};
-    memcpy(items[at].key, key, sizeof items->key);
-    return &items[at];
+    if (!ARRAY_INSERT(t->items, t->cnt, t->cap, at, (struct dsdn_watched_transfer){.noted = false})) return NULL;
+    memcpy(t->items[at].key, key, sizeof t->items->key);
+    return &t->items[at];
 }
 
 void dsdn_transfers_note(struct dsdn_transfers *t, const struct dsdn_state *s, uint32_t chunk,

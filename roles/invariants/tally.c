@@ -1,5 +1,6 @@
 #include "roles/invariants/tally.h"
 
+#include "log/array.h"
 #include "roles/invariants/equations.h"
 #include "statemachine/journal_rewind.h"
 
@@ -20,13 +21,7 @@ struct dsdn_tally {
 
 static bool extend(struct table_sum *kept, size_t cnt)
 {
-    if (cnt > kept->cap) {
-        const size_t cap = cnt + cnt / 2;
-        dsdn_u128 *terms = realloc(kept->terms, cap * sizeof *terms);
-        if (!terms) return false;
-        kept->terms = terms;
-        kept->cap = cap;
-    }
+    if (!ARRAY_RESERVE(kept->terms, kept->cap, cnt)) return false;
     while (kept->cnt < cnt) kept->terms[kept->cnt++] = 0;
     return true;
 }

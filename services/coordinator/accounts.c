@@ -1,6 +1,7 @@
 /* accounts.c: collects balances and stakes, and reads them from the command line. */
 #include "services/coordinator/accounts.h"
 
+#include "log/array.h"
 #include "log/typed.h"
 #include "views/tokens.h"
 
@@ -15,19 +16,10 @@ void accounts_free(struct accounts *a)
     *a = (struct accounts){.balances = NULL};
 }
 
-/* Returns the array with room for one more item.  Its capacity is the next power of two. */
-static void *grown(void *items, uint32_t cnt, size_t size)
-{
-    return cnt & (cnt - 1) ? items : realloc(items, (cnt ? 2 * (size_t)cnt : 1) * size);
-}
-
 int accounts_put_balance(struct accounts *a, const struct genesis_account *balance, struct dsdn_error *error)
 {
     if (a->balance_cnt == BALANCES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a genesis has at most %d balances", BALANCES_MAX);
-    struct genesis_account *list = grown(a->balances, a->balance_cnt, sizeof *list);
-    if (!list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    a->balances = list;
-    list[a->balance_cnt++] = *balance;
+    if (!ARRAY_ADD(a->balances, a->balance_cnt, a->balance_cap, *balance)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     return DSDN_OK;
 }
 
@@ -35,10 +27,8 @@ int accounts_put_validator(struct accounts *a, const struct genesis_validator *v
 {
     if (a->validator_cnt == VALIDATORS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a genesis has at most %d validators", VALIDATORS_MAX);
-    struct genesis_validator *list = grown(a->validators, a->validator_cnt, sizeof *list);
-    if (!list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    a->validators = list;
-    list[a->validator_cnt++] = *validator;
+    if (!ARRAY_ADD(a->validators, a->validator_cnt, a->validator_cap, *validator))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     return DSDN_OK;
 }
 

@@ -28,7 +28,7 @@ struct genesis_validator {
 struct accounts {
     struct genesis_account *balances;
     struct genesis_validator *validators;
-    uint32_t balance_cnt, validator_cnt;
+    uint32_t balance_cnt, validator_cnt, balance_cap, validator_cap;
     bool equips_members; /* on a public profile, committee members get the usual stake and a balance if they have none */
 };
 

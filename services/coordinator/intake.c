@@ -1,6 +1,7 @@
 #include "services/coordinator/intake.h"
 
 #include "adapters/p2p/routing.h"
+#include "log/array.h"
 #include "log/text/paths.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/committee_private.h"
@@ -435,13 +436,8 @@ static int more_bytes(struct intake *in, bool *grew, struct dsdn_error *error)
     struct pollfd ready = {.fd = in->fd, .events = POLLIN};
     *grew = false;
     if (in->ended || poll(&ready, 1, 0) <= 0) return DSDN_OK;
-    if (in->cap - in->len < CHUNK) {
-        size_t cap = in->cap + DSDN_BATCH_LIMIT + CHUNK;
-        uint8_t *grown = cap <= 4 * (size_t)DSDN_BATCH_LIMIT ? realloc(in->bytes, cap) : NULL;
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the transactions of %s", in->name);
-        in->bytes = grown;
-        in->cap = cap;
-    }
+    if (!ARRAY_RESERVE_UP_TO(in->bytes, in->cap, in->len + CHUNK, 4 * (size_t)DSDN_BATCH_LIMIT))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the transactions of %s", in->name);
     ssize_t got = read(in->fd, in->bytes + in->len, CHUNK);
     if (got < 0) return errno == EINTR ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %s", in->name);
     in->ended = got == 0;

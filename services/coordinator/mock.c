@@ -1,5 +1,6 @@
 #include "services/coordinator/mock.h"
 
+#include "log/array.h"
 #include "services/coordinator/words.h"
 #include "log/chunk_tree.h"
 #include "log/hash.h"
@@ -16,7 +17,7 @@ struct player {
     struct dsdn_text events;
     uint32_t event_cnt;
     uint8_t (*missed)[32]; /* the objects that it was told to report as missing */
-    uint32_t missed_cnt;
+    uint32_t missed_cnt, missed_cap;
 };
 
 /* A chunk whose bytes repeat 32 bytes that follow from its object. */
@@ -31,7 +32,7 @@ struct mock {
     struct dsdn_sign_key user;
     struct dsdn_batch_builder *builder;
     struct player **players; /* by row of node; NULL: somebody else's */
-    uint32_t player_cnt;
+    uint32_t player_cnt, player_cap;
     uint8_t looked_at[32]; /* batch hash */
     uint64_t looked_ms;
     struct bytes bytes;
@@ -257,10 +258,8 @@ bool mock_misses(struct mock *m, uint32_t node, const uint8_t object[32])
 {
     struct player *p = node < m->player_cnt ? m->players[node] : NULL;
     if (!p || mock_missed(m, node, object)) return true;
-    uint8_t(*grown)[32] = realloc(p->missed, ((size_t)p->missed_cnt + 1) * sizeof *grown);
-    if (!grown) return false;
-    p->missed = grown;
-    memcpy(grown[p->missed_cnt++], object, 32);
+    if (!ARRAY_ROOM(p->missed, p->missed_cnt, p->missed_cap)) return false;
+    memcpy(p->missed[p->missed_cnt++], object, 32);
     return true;
 }
 
@@ -268,10 +267,7 @@ bool mock_misses(struct mock *m, uint32_t node, const uint8_t object[32])
 static int meet_nodes(struct mock *m, const struct dsdn_state *s, struct dsdn_error *error)
 {
     uint32_t end = s->tables[dsdn_TABLE_node].row_end;
-    if (end == m->player_cnt) return DSDN_OK;
-    struct player **grown = realloc(m->players, end * sizeof(struct player *));
-    if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u nodes", end);
-    m->players = grown;
+    if (!ARRAY_RESERVE(m->players, m->player_cap, end)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u nodes", end);
     for (; m->player_cnt < end; m->player_cnt++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, m->player_cnt);
         struct dsdn_sign_key key;

@@ -1,5 +1,6 @@
 #include "services/coordinator/trail.h"
 
+#include "log/array.h"
 #include "log/batch.h"
 #include "roles/dsdn.h"
 #include "roles/storage/chunk.h"
@@ -237,14 +238,8 @@ static int take(struct trail *t, const struct dsdn_record *record, struct dsdn_e
 
 static int begin_add(struct trail *t, struct dsdn_error *error)
 {
-    if (t->begin_cnt == t->begin_cap) {
-        size_t cap = t->begin_cap ? 2 * t->begin_cap : 1024;
-        uint64_t *grown = realloc(t->begins, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an index of %zu batches", cap);
-        t->begins = grown;
-        t->begin_cap = cap;
-    }
-    t->begins[t->begin_cnt++] = t->ordinal;
+    if (!ARRAY_ADD(t->begins, t->begin_cnt, t->begin_cap, t->ordinal))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an index of %zu batches", t->begin_cnt + 1);
     return DSDN_OK;
 }
 

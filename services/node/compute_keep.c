@@ -1,6 +1,7 @@
 /* compute_keep.c: what workloads leave behind on a node's disk, and for how long. */
 #include "services/node/compute.h"
 
+#include "log/array.h"
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
 #include "roles/work/failure.h"
@@ -76,12 +77,7 @@ static void weigh(struct compute_keep *k, struct compute_kept *one, const char *
 static bool add(struct compute_keep *k, const uint8_t workload[32], bool suspect)
 {
     char folder[4096];
-    if (k->cnt == k->cap) {
-        struct compute_kept *grown = realloc(k->list, (2 * (size_t)k->cap + 64) * sizeof *grown);
-        if (!grown) return false;
-        k->list = grown;
-        k->cap = 2 * k->cap + 64;
-    }
+    if (!ARRAY_ROOM(k->list, k->cnt, k->cap)) return false;
     struct compute_kept *one = &k->list[k->cnt++];
     *one = (struct compute_kept){.suspect = suspect};
     memcpy(one->workload, workload, 32);

@@ -1,6 +1,7 @@
 /* attributes.c: headers and checksums as a bucket stores them.  What is read from a bucket may come from any writer. */
 #include "services/s3/call.h"
 
+#include "log/array.h"
 #include "sinks/gateway/http.h"
 
 #include <stdlib.h>
@@ -25,16 +26,7 @@ enum { KEPT_CNT = sizeof kept / sizeof *kept };
 
 static void add(struct attributes *a, const char *name, const char *value)
 {
-    if (a->cnt == a->cap) {
-        struct bucket_attribute *items = realloc(a->items, (2 * (size_t)a->cap + 8) * sizeof *items);
-        if (!items) {
-            a->failed = true;
-            return;
-        }
-        a->items = items;
-        a->cap = 2 * a->cap + 8;
-    }
-    a->items[a->cnt++] = (struct bucket_attribute){name, value};
+    a->failed |= !ARRAY_ADD(a->items, a->cnt, a->cap, (struct bucket_attribute){name, value});
 }
 
 void attributes_set(struct attributes *a, const char *name, const char *value)

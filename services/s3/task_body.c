@@ -3,6 +3,8 @@
  * An upload has two buffers: `body` is filled on the loop while a worker filters, hashes and encrypts `working`. */
 #include "services/s3/task.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 enum { PIECE_MAX = 512 << 10, INLINE_MAX = 64 << 10 };
@@ -14,14 +16,8 @@ static int fail_memory(struct task *t)
 
 static bool append(struct task_buffer *b, const uint8_t *bytes, size_t len, size_t max)
 {
-    if (b->len + len >= b->cap) {
-        size_t cap = 2 * b->cap > b->len + len ? 2 * b->cap : b->len + len;
-        cap = (cap < max ? cap : max) + 1;
-        uint8_t *grown = realloc(b->bytes, cap + TASK_FILTER_SLACK);
-        if (!grown) return false;
-        b->bytes = grown;
-        b->cap = cap;
-    }
+    enum { TAIL = 1 + TASK_FILTER_SLACK };
+    if (!ARRAY_RESERVE_UP_TO(b->bytes, b->cap, b->len + len + TAIL, max + TAIL)) return false;
     if (len) memcpy(b->bytes + b->len, bytes, len);
     b->len += len;
     b->bytes[b->len] = 0;

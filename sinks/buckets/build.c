@@ -1,6 +1,8 @@
 /* build.c: makes a commit from the head and the unpublished transactions. */
 #include "sinks/buckets/build_private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 static void free_builder(struct bucket *b)
@@ -34,13 +36,7 @@ void attempt_end(struct bucket *b)
 
 int build_add_item(struct builder *u, struct dsdn_view key, struct dsdn_view value, void *memory, struct dsdn_error *error)
 {
-    if (u->cnt == u->cap) {
-        size_t cap = u->cap ? 2 * u->cap : 64;
-        struct build_item *items = realloc(u->items, cap * sizeof *items);
-        if (!items) return free(memory), build_no_memory(error);
-        u->items = items;
-        u->cap = cap;
-    }
+    if (!ARRAY_ROOM(u->items, u->cnt, u->cap)) return free(memory), build_no_memory(error);
     u->items[u->cnt] = (struct build_item){key, value, u->cnt, memory};
     u->cnt++;
     u->bytes += key.len + value.len;

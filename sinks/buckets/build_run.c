@@ -1,6 +1,8 @@
 /* build_run.c: sorts the changes of a commit, and merges them with the newest runs into one. */
 #include "sinks/buckets/build_private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 enum { STEP_BYTES = 2 << 20, OWN_PACK_BYTES = 1 << 20 };
@@ -65,12 +67,7 @@ static int set_generation(struct builder *u, struct dsdn_view *value, uint64_t g
                           struct dsdn_error *error)
 {
     if (bucket_value_version(value->bytes).generation) return DSDN_OK;
-    if (value->len > u->value_cap) {
-        free(u->value);
-        u->value_cap = 0;
-        if (!(u->value = malloc(2 * value->len))) return build_no_memory(error);
-        u->value_cap = 2 * value->len;
-    }
+    if (!ARRAY_RESERVE(u->value, u->value_cap, value->len)) return build_no_memory(error);
     value->bytes = memcpy(u->value, value->bytes, value->len);
     dsdn_store64(u->value + BUCKET_VALUE_GENERATION_AT, generation);
     return DSDN_OK;

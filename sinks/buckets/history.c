@@ -1,6 +1,7 @@
 /* history.c: the entries about earlier commits and snapshots, and which of those commits are kept. */
 #include "sinks/buckets/history.h"
 
+#include "log/array.h"
 #include "sinks/buckets/private.h"
 #include "sinks/buckets/seal.h"
 
@@ -54,13 +55,7 @@ static int read_past(struct dsdn_view key, struct dsdn_view value, struct bucket
 static int add_commit(struct bucket_history *h, const struct bucket_past *past, struct dsdn_error *error)
 {
     if (h->commit_cnt && h->commits[h->commit_cnt - 1].generation + 1 != past->generation) h->commit_cnt = 0;
-    if (h->commit_cnt == h->commit_cap) {
-        struct bucket_past *more = realloc(h->commits, (2 * h->commit_cap + 16) * sizeof *more);
-        if (!more) return fail_memory(error);
-        h->commits = more;
-        h->commit_cap = 2 * h->commit_cap + 16;
-    }
-    h->commits[h->commit_cnt++] = *past;
+    if (!ARRAY_ADD(h->commits, h->commit_cnt, h->commit_cap, *past)) return fail_memory(error);
     return DSDN_OK;
 }
 
@@ -78,13 +73,7 @@ static int add_snapshot(struct bucket_history *h, struct dsdn_view key, struct d
     struct bucket_snapshot s;
     int rc = history_read_snapshot(key, value, &s, error);
     if (rc) return rc;
-    if (h->snapshot_cnt == h->snapshot_cap) {
-        struct bucket_snapshot *more = realloc(h->snapshots, (2 * h->snapshot_cap + 4) * sizeof *more);
-        if (!more) return fail_memory(error);
-        h->snapshots = more;
-        h->snapshot_cap = 2 * h->snapshot_cap + 4;
-    }
-    h->snapshots[h->snapshot_cnt++] = s;
+    if (!ARRAY_ADD(h->snapshots, h->snapshot_cnt, h->snapshot_cap, s)) return fail_memory(error);
     return DSDN_OK;
 }
 

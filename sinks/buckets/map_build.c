@@ -4,6 +4,8 @@
  * which a later transaction may record.  It judges them, and merges the result with the newest runs. */
 #include "sinks/buckets/map_private.h"
 
+#include "log/array.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -93,13 +95,7 @@ int map_build_need(struct bucket *b, uint64_t pack, struct dsdn_error *error)
 
 static bool add_item(struct map_builder *m, struct map_move move, bool is_new)
 {
-    if (m->cnt == m->cap) {
-        size_t cap = m->cap ? 2 * m->cap : 64;
-        struct item *items = realloc(m->items, cap * sizeof *items);
-        if (!items) return false;
-        m->items = items;
-        m->cap = cap;
-    }
+    if (!ARRAY_ROOM(m->items, m->cnt, m->cap)) return false;
     m->items[m->cnt] = (struct item){move, m->cnt, is_new};
     m->cnt++;
     return !move.to.volume || pack_set_add(is_new ? &m->new_volumes : &m->merged_volumes, move.to.volume);

@@ -4,6 +4,7 @@
  * the nodes have it.  Nothing is deleted here, so a merge may stop at any point. */
 #include "sinks/buckets/merge_private.h"
 
+#include "log/array.h"
 #include "log/chunk_tree.h"
 
 #include <fcntl.h>
@@ -60,14 +61,7 @@ bool merge_fits(const struct volume_policy *policy, uint64_t size, uint64_t grow
 
 bool merge_add(struct merge *m, struct merge_item item)
 {
-    if (m->cnt == m->cap) {
-        struct merge_item *more = realloc(m->items, (2 * m->cap + 16) * sizeof *more);
-        if (!more) return false;
-        m->items = more;
-        m->cap = 2 * m->cap + 16;
-    }
-    m->items[m->cnt++] = item;
-    return true;
+    return ARRAY_ADD(m->items, m->cnt, m->cap, item);
 }
 
 /* ---- the scratch file ---- */

@@ -3,6 +3,8 @@
  * A gathering locates its packs, merges those that are not in a usable volume, and repeats that until none is left. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include "log/array.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -26,12 +28,7 @@ static bool add_all(struct pack_set *set, const struct pack_set *more)
 {
     size_t cnt = set->cnt;
     for (size_t i = 0; i < more->cnt; i++) cnt += !pack_set_has(set, more->ids[i]);
-    if (cnt > set->cap) {
-        uint64_t *ids = realloc(set->ids, cnt * sizeof *ids);
-        if (!ids) return false;
-        set->ids = ids;
-        set->cap = cnt;
-    }
+    if (!ARRAY_RESERVE(set->ids, set->cap, cnt)) return false;
     for (size_t to = cnt, old = set->cnt, added = more->cnt; to > old;) {
         bool keeps = old && set->ids[old - 1] >= more->ids[added - 1];
         added -= keeps && set->ids[old - 1] == more->ids[added - 1];

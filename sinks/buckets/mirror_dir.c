@@ -1,5 +1,6 @@
 #include "sinks/buckets/mirror_dir.h"
 
+#include "log/array.h"
 #include "log/remedy.h"
 #include "sinks/buckets/packs_private.h"
 #include "sinks/buckets/transaction.h"
@@ -63,13 +64,7 @@ static int remove_file(struct file f, struct dsdn_error *error)
 
 bool mirror_packs_add(struct mirror_packs *packs, const char *name, uint32_t len)
 {
-    if (packs->cnt == packs->cap) {
-        size_t cap = 2 * packs->cap + 16;
-        struct mirror_pack *more = realloc(packs->items, cap * sizeof *more);
-        if (!more) return false;
-        packs->items = more;
-        packs->cap = cap;
-    }
+    if (!ARRAY_ROOM(packs->items, packs->cnt, packs->cap)) return false;
     struct mirror_pack *pack = &packs->items[packs->cnt++];
     *pack = (struct mirror_pack){.len = len};
     memcpy(pack->name, name, strnlen(name, sizeof pack->name - 1));

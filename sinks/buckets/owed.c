@@ -4,6 +4,8 @@
  * rollback the log may take the transaction that moved it without the one that declared the packs. */
 #include "sinks/buckets/map_private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 static int fail_memory(struct dsdn_error *error)
@@ -15,11 +17,8 @@ int owed_add(struct bucket *b, uint64_t pack, uint64_t serial, struct dsdn_error
 {
     for (size_t i = 0; i < b->owed_cnt; i++)
         if (b->owed[i].id == pack) return DSDN_OK;
-    struct owed_pack *more = realloc(b->owed, (b->owed_cnt + 1) * sizeof *more);
-    if (!more) return fail_memory(error);
-    b->owed = more;
-    b->owed[b->owed_cnt++] = (struct owed_pack){pack, serial, b->space->time_ms};
-    return DSDN_OK;
+    const struct owed_pack owed = {pack, serial, b->space->time_ms};
+    return ARRAY_ADD(b->owed, b->owed_cnt, b->owed_cap, owed) ? DSDN_OK : fail_memory(error);
 }
 
 int owed_check(struct bucket *b, uint64_t serial, struct dsdn_error *error)

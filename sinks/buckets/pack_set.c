@@ -1,5 +1,7 @@
 #include "sinks/buckets/private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 static size_t place_of(const struct pack_set *set, uint64_t id)
@@ -25,16 +27,7 @@ bool pack_set_add(struct pack_set *set, uint64_t id)
 {
     size_t at = place_of(set, id);
     if (at < set->cnt && set->ids[at] == id) return true;
-    if (set->cnt == set->cap) {
-        size_t cap = set->cap ? 2 * set->cap : 8;
-        uint64_t *ids = realloc(set->ids, cap * sizeof *ids);
-        if (!ids) return false;
-        set->ids = ids;
-        set->cap = cap;
-    }
-    memmove(set->ids + at + 1, set->ids + at, (set->cnt++ - at) * sizeof *set->ids);
-    set->ids[at] = id;
-    return true;
+    return ARRAY_INSERT(set->ids, set->cnt, set->cap, at, id);
 }
 
 int pack_set_add_value(struct pack_set *set, struct dsdn_view key, struct dsdn_view value, struct dsdn_error *error)

@@ -1,6 +1,8 @@
 /* packs.c: the table of packs, the names of their files, and what is found in a directory at the start. */
 #include "sinks/buckets/packs_private.h"
 
+#include "log/array.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -118,12 +120,7 @@ static int list_files(DIR *dir, bool spool, struct pack_found **files, size_t *c
         if (!S_ISREG(status.st_mode) || status.st_size > (spool ? BUCKET_PACK_MAX : DSDN_CHUNK_MAX)) continue;
         f.size = (uint32_t)status.st_size;
         f.time_ns = (uint64_t)status.st_mtim.tv_sec * 1000000000 + (uint64_t)status.st_mtim.tv_nsec;
-        if (*cnt == cap) {
-            struct pack_found *more = realloc(*files, (cap = 2 * cap + 64) * sizeof f);
-            if (!more) return pack_no_memory(error);
-            *files = more;
-        }
-        (*files)[(*cnt)++] = f;
+        if (!ARRAY_ADD(*files, *cnt, cap, f)) return pack_no_memory(error);
     }
 }
 

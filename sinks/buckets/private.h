@@ -132,7 +132,7 @@ struct bucket {
     struct pack_set leftovers; /* were in the spool at the start */
     bool settlement_checked;
     struct owed_pack *owed;    /* oldest first */
-    size_t owed_cnt;
+    size_t owed_cnt, owed_cap;
 
     struct sealing sealing;
     const uint8_t *const *own_blocks; /* of a recovered state: a span of its runs or its map names one by `pack` */

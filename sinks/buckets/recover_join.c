@@ -2,6 +2,7 @@
  */
 #include "sinks/buckets/recover_private.h"
 
+#include "log/array.h"
 #include "sinks/buckets/versions.h"
 #include "sinks/files/format.h"
 
@@ -108,20 +109,16 @@ int joined_add_entry(struct joined *j, struct dsdn_view key, struct dsdn_view va
     struct item item = {.id = id_of(e), .seal = j->seal, .marker = version_is_marker(e)};
     free(e);
     if (!past) item.standing = user_key.len == key.len ? STANDING_CURRENT : STANDING_LISTED;
-    struct item *items = seal_grow(j->items, j->item.cnt, &j->item.cap, sizeof *items);
-    if (items) j->items = items;
-    if (!items || !set_bytes(&item, user_key, value)) return seal_fail_memory(error);
-    items[j->item.cnt++] = item;
+    if (!ARRAY_ROOM(j->items, j->item.cnt, j->item.cap) || !set_bytes(&item, user_key, value))
+        return seal_fail_memory(error);
+    j->items[j->item.cnt++] = item;
     return DSDN_OK;
 }
 
 int joined_add_place(struct joined *j, const struct map_entry *entry, uint64_t rank, struct dsdn_error *error)
 {
-    struct ranked_place *places = seal_grow(j->places, j->place.cnt, &j->place.cap, sizeof *places);
-    if (!places) return seal_fail_memory(error);
-    j->places = places;
-    places[j->place.cnt++] = (struct ranked_place){*entry, rank};
-    return DSDN_OK;
+    const struct ranked_place place = {*entry, rank};
+    return ARRAY_ADD(j->places, j->place.cnt, j->place.cap, place) ? DSDN_OK : seal_fail_memory(error);
 }
 
 /* ---- reducing ---- */
@@ -228,10 +225,9 @@ static int append_block(void *self, struct dsdn_view block, struct bucket_span *
                         struct dsdn_error *error)
 {
     struct joined *j = self;
-    uint8_t **blocks = (uint8_t **)seal_grow((void *)j->blocks, j->block_cnt, &j->block_cap, sizeof *blocks);
-    if (blocks) j->blocks = blocks;
-    if (!blocks || !(blocks[j->block_cnt] = malloc(block.len))) return seal_fail_memory(error);
-    memcpy(blocks[j->block_cnt], block.bytes, block.len);
+    if (!ARRAY_ROOM(j->blocks, j->block_cnt, j->block_cap) || !(j->blocks[j->block_cnt] = malloc(block.len)))
+        return seal_fail_memory(error);
+    memcpy(j->blocks[j->block_cnt], block.bytes, block.len);
     *span = (struct bucket_span){j->block_cnt++, 0, (uint32_t)block.len};
     return DSDN_OK;
 }

@@ -5,6 +5,7 @@
  * and upkeep deletes the old one. */
 #include "sinks/buckets/seal_private.h"
 
+#include "log/array.h"
 #include "log/chunk_tree.h"
 #include "roles/amount.h"
 #include "sinks/buckets/merge.h"
@@ -29,7 +30,7 @@ enum stage { STAGE_GATHER, STAGE_MAP, STAGE_HASH, STAGE_DECLARE, STAGE_STORE, ST
 
 struct own_pack {
     uint8_t *bytes;
-    uint32_t size;
+    uint32_t size, cap;
     uint8_t content[32], leaf_root[32], hashes[BUCKET_PACK_MAX / DSDN_LEAF_BYTES * 32];
 };
 
@@ -108,16 +109,11 @@ static int append(void *self, struct dsdn_view bytes, struct bucket_span *span, 
         if ((w->pack_cnt + 1) * w->copies > REPLICAS_MAX)
             return dsdn_fail(error, DSDN_E_TOO_LARGE, "the bucket is too large for one lock with %u copies",
                              w->copies);
-        struct own_pack *packs = seal_grow(w->packs, w->pack_cnt, &w->pack_cap, sizeof *packs);
-        if (!packs) return seal_fail_memory(error);
-        w->packs = packs;
-        packs[w->pack_cnt++] = (struct own_pack){.size = 0};
+        if (!ARRAY_ADD(w->packs, w->pack_cnt, w->pack_cap, (struct own_pack){.size = 0})) return seal_fail_memory(error);
     }
     struct own_pack *p = &w->packs[w->pack_cnt - 1];
-    uint8_t *more = realloc(p->bytes, p->size + bytes.len);
-    if (!more) return seal_fail_memory(error);
-    p->bytes = more;
-    memcpy(more + p->size, bytes.bytes, bytes.len);
+    if (!ARRAY_RESERVE_UP_TO(p->bytes, p->cap, p->size + bytes.len, BUCKET_PACK_MAX)) return seal_fail_memory(error);
+    memcpy(p->bytes + p->size, bytes.bytes, bytes.len);
     *span = (struct bucket_span){d->first_pack + w->pack_cnt - 1, p->size, (uint32_t)bytes.len};
     p->size += span->len;
     d->bytes += span->len;
@@ -132,10 +128,7 @@ struct run_writer *draft_run_writer(struct seal_draft *d)
 int draft_need(struct seal_draft *d, uint64_t pack, uint64_t until_ms, struct dsdn_error *error)
 {
     struct seal_work *w = d->work;
-    struct pack_need *needs = seal_grow(w->needs, w->need_cnt, &w->need_cap, sizeof *needs);
-    if (!needs) return seal_fail_memory(error);
-    w->needs = needs;
-    needs[w->need_cnt++] = (struct pack_need){pack, until_ms};
+    if (!ARRAY_ADD(w->needs, w->need_cnt, w->need_cap, (struct pack_need){pack, until_ms})) return seal_fail_memory(error);
     return pack_set_add(&d->packs, pack) ? DSDN_OK : seal_fail_memory(error);
 }
 

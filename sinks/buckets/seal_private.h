@@ -38,9 +38,6 @@ static inline bool seal_volume_row(const struct bucket *b, uint64_t id, struct r
 
 /* ---- seal_record.c ---- */
 
-/* seal_grow returns the array with room for one more item.  NULL: no memory, and it is unchanged. */
-void *seal_grow(void *items, size_t cnt, size_t *cap, size_t size);
-
 struct sealed_volume {
     uint64_t id, until_ms;
     uint8_t digest[32]; /* of its chunks */

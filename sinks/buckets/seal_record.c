@@ -1,6 +1,7 @@
 /* seal_record.c: the entries in which a seal describes itself, and its number (docs/formats/seal.md). */
 #include "sinks/buckets/seal_private.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "log/text/number.h"
 #include "sinks/buckets/volume.h"
@@ -15,15 +16,6 @@ enum { PREFIX_LEN = 2, VOLUME_KEY_LEN = PREFIX_LEN + 8, VALUE_CAP = 512, NUMBER_
 /* Bits of a pack id. */
 #define ID_SNAPSHOT ((uint64_t)BUCKET_SLOTS)
 #define ID_TAG      (UINT64_MAX << 27)
-
-void *seal_grow(void *items, size_t cnt, size_t *cap, size_t size)
-{
-    enum { FIRST_CAP = 16 };
-    if (cnt < *cap) return items;
-    void *more = reallocarray(items, 2 * *cap + FIRST_CAP, size);
-    if (more) *cap = 2 * *cap + FIRST_CAP;
-    return more;
-}
 
 /* ---- volumes ---- */
 
@@ -50,12 +42,8 @@ struct sealed_volume *sealed_volumes_add(struct sealed_volumes *list, uint64_t i
 {
     size_t at = place_of(list, id);
     if (at < list->cnt && list->items[at].id == id) return &list->items[at];
-    struct sealed_volume *items = seal_grow(list->items, list->cnt, &list->cap, sizeof *items);
-    if (!items) return NULL;
-    list->items = items;
-    memmove(items + at + 1, items + at, (list->cnt++ - at) * sizeof *items);
-    items[at] = (struct sealed_volume){.id = id};
-    return &items[at];
+    if (!ARRAY_INSERT(list->items, list->cnt, list->cap, at, (struct sealed_volume){.id = id})) return NULL;
+    return &list->items[at];
 }
 
 void sealed_volume_digest(const struct remote_volume *row, uint8_t digest[32])
@@ -217,11 +205,7 @@ static void add_row(void *self, const struct remote_seal *row)
 {
     struct seal_rows *rows = self;
     if (!row->locked_ms || bucket_root_pack(row->root) - row->first_pack >= row->slots) return;
-    struct remote_seal *items = seal_grow(rows->items, rows->cnt, &rows->cap, sizeof *items);
-    rows->short_of_memory |= !items;
-    if (!items) return;
-    rows->items = items;
-    items[rows->cnt++] = *row;
+    rows->short_of_memory |= !ARRAY_ADD(rows->items, rows->cnt, rows->cap, *row);
 }
 
 static int compare_dates(const void *left, const void *right)

@@ -1,6 +1,7 @@
 /* stream_upload.c: hashes and encrypts the bytes of one extent, and appends them to packs. */
 #include "sinks/buckets/stream.h"
 
+#include "log/array.h"
 #include "sinks/buckets/lock.h"
 #include "sinks/files/format.h"
 
@@ -135,12 +136,8 @@ void bucket_upload_feed(struct bucket_upload *u, struct dsdn_view piece)
 static int append_next(struct bucket_upload *u, struct dsdn_error *error)
 {
     uint32_t cnt = u->extent.span_cnt;
-    if (cnt == u->span_cap) {
-        struct bucket_span *spans = realloc(u->spans, (2 * (size_t)cnt + 1) * sizeof *spans);
-        if (!spans) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
-        u->extent.spans = u->spans = spans;
-        u->span_cap = 2 * cnt + 1;
-    }
+    if (!ARRAY_ROOM(u->spans, cnt, u->span_cap)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
+    u->extent.spans = u->spans;
     struct bucket_span span, *last = cnt ? &u->spans[cnt - 1] : NULL;
     struct dsdn_view bytes = {u->buffer + u->drained, u->ready - u->drained};
     u->lane.shared = !u->large;

@@ -4,6 +4,7 @@
  * one only that run. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include "log/array.h"
 #include "sinks/buckets/versions.h"
 
 #include <inttypes.h>
@@ -100,13 +101,7 @@ static bool is_first_use(struct bucket_survey *v, struct bucket_span span)
         return true;
     }
     if (*slot & 1) return false;
-    if (v->shared_cnt == v->shared_cap) {
-        struct shared_span *more = realloc(v->shared, (2 * v->shared_cap + 64) * sizeof *more);
-        if (!more) return v->no_memory = true;
-        v->shared = more;
-        v->shared_cap = 2 * v->shared_cap + 64;
-    }
-    v->shared[v->shared_cnt++] = (struct shared_span){.span = span};
+    if (!ARRAY_ADD(v->shared, v->shared_cnt, v->shared_cap, (struct shared_span){.span = span})) return v->no_memory = true;
     *slot |= 1;
     return false;
 }

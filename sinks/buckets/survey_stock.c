@@ -1,6 +1,7 @@
 /* survey_stock.c: lists what a bucket has in the log and in its map, for a survey. */
 #include "sinks/buckets/upkeep_private.h"
 
+#include "log/array.h"
 #include "sinks/buckets/volume_brief.h"
 
 #include <stdlib.h>
@@ -36,27 +37,14 @@ struct surveyed_volume *survey_volume(const struct bucket_survey *v, uint64_t id
 
 static struct surveyed_pack *append_pack(struct bucket_survey *v, struct surveyed_pack pack)
 {
-    if (v->pack_cnt == v->pack_cap) {
-        struct surveyed_pack *more = realloc(v->packs, (2 * v->pack_cap + 64) * sizeof *more);
-        v->no_memory |= !more;
-        if (!more) return NULL;
-        v->packs = more;
-        v->pack_cap = 2 * v->pack_cap + 64;
-    }
-    v->packs[v->pack_cnt] = pack;
-    return &v->packs[v->pack_cnt++];
+    if (ARRAY_ADD(v->packs, v->pack_cnt, v->pack_cap, pack)) return &v->packs[v->pack_cnt - 1];
+    v->no_memory = true;
+    return NULL;
 }
 
 static void append_volume(struct bucket_survey *v, struct surveyed_volume volume)
 {
-    if (v->volume_cnt == v->volume_cap) {
-        struct surveyed_volume *more = realloc(v->volumes, (2 * v->volume_cap + 16) * sizeof *more);
-        v->no_memory |= !more;
-        if (!more) return;
-        v->volumes = more;
-        v->volume_cap = 2 * v->volume_cap + 16;
-    }
-    v->volumes[v->volume_cnt++] = volume;
+    v->no_memory |= !ARRAY_ADD(v->volumes, v->volume_cnt, v->volume_cap, volume);
 }
 
 static void sort_tables(struct bucket_survey *v)

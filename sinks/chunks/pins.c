@@ -1,5 +1,6 @@
 /* pins.c: the chunks that the trash never gives up.  A pin is an empty file pins/<hash>.<size>[.<until>], and an entry of a
  * sorted array. */
+#include "log/array.h"
 #include "sinks/chunks/locked.h"
 #include "sinks/chunks/private.h"
 
@@ -71,15 +72,8 @@ bool dsdn_chunks_is_pinned(const struct dsdn_chunks *s, const uint8_t chunk[32],
 
 static int insert(struct dsdn_chunks *s, uint32_t at, const struct pin *pin, struct dsdn_error *error)
 {
-    if (s->pin_cnt == s->pin_cap) {
-        uint32_t cap = s->pin_cap ? 2 * s->pin_cap : 64;
-        struct pin *pins = realloc(s->pins, cap * sizeof *pins);
-        if (!pins) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the list of spare copies");
-        s->pins = pins;
-        s->pin_cap = cap;
-    }
-    memmove(s->pins + at + 1, s->pins + at, (s->pin_cnt++ - at) * sizeof *pin);
-    s->pins[at] = *pin;
+    if (!ARRAY_INSERT(s->pins, s->pin_cnt, s->pin_cap, at, *pin))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the list of spare copies");
     if (!pin->until_ms) s->spare_bytes += weight(pin->size);
     pthread_mutex_lock(&s->lock);
     s->pinned_bytes += weight(pin->size);

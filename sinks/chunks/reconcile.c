@@ -2,6 +2,8 @@
  * take seconds. */
 #include "sinks/chunks/private.h"
 
+#include "log/array.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,13 +46,8 @@ static void note_unknown_file(struct dsdn_chunks *s, const uint8_t chunk[32])
 static int add_name(void *self, const char *name)
 {
     struct listing *l = self;
-    if (l->cnt == l->cap) {
-        size_t cap = l->cap ? 2 * l->cap : ROWS_AT_ONCE;
-        uint8_t(*names)[32] = realloc(l->names, cap * sizeof *names);
-        if (!names) return dsdn_fail(l->error, DSDN_E_NO_MEMORY, "no memory to list the stored chunks");
-        l->names = names;
-        l->cap = cap;
-    }
+    if (!ARRAY_ROOM(l->names, l->cnt, l->cap))
+        return dsdn_fail(l->error, DSDN_E_NO_MEMORY, "no memory to list the stored chunks");
     if (!dsdn_chunks_parse(name, "", l->names[l->cnt])) return DSDN_OK;
     if (lacks_row(l->store, l->names[l->cnt])) note_unknown_file(l->store, l->names[l->cnt]);
     l->cnt++;

@@ -1,5 +1,6 @@
 #include "sinks/committee/accuse.h"
 
+#include "log/array.h"
 #include "roles/committee/queries.h"
 #include "roles/disputes/word.h"
 #include "roles/dsdn.h"
@@ -53,14 +54,8 @@ static int keep(void *self, const uint8_t *payload, size_t len, struct dsdn_erro
         if (!shows_batch(&m)) return DSDN_OK;
         len = DSDN_MEMBER_HEAD_LEN + DSDN_HEADER_LEN;
     }
-    if (r->cnt == r->cap) {
-        size_t cap = r->cap ? 2 * r->cap : 1024;
-        struct said *more = realloc(r->list, cap * sizeof *more);
-        if (!more) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu messages of members", cap);
-        r->list = more;
-        r->cap = cap;
-    }
-    r->list[r->cnt++] = (struct said){r->bytes.len, len, m.kind, m.from, m.about};
+    if (!ARRAY_ADD(r->list, r->cnt, r->cap, (struct said){r->bytes.len, len, m.kind, m.from, m.about}))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu messages of members", r->cnt + 1);
     return dsdn_buffer_add(&r->bytes, payload, len, error);
 }
 

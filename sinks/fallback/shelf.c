@@ -1,5 +1,6 @@
 #include "sinks/fallback/shelf.h"
 
+#include "log/array.h"
 #include "log/batch.h"
 #include "log/fallback_message.h"
 #include "sinks/publish/journal.h"
@@ -48,12 +49,7 @@ static int add(struct dsdn_shelf *s, uint64_t sequence, const uint8_t hash[32], 
                struct dsdn_error *error)
 {
     uint8_t *copy = malloc(certificate.len);
-    struct kept *kept = s->kept;
-    if (copy && s->cnt == s->cap && (kept = realloc(s->kept, (2 * (size_t)s->cap + 16) * sizeof *kept))) {
-        s->kept = kept;
-        s->cap = 2 * s->cap + 16;
-    }
-    if (!copy || !kept) {
+    if (!copy || !ARRAY_ROOM(s->kept, s->cnt, s->cap)) {
         free(copy);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a certificate");
     }

@@ -1,5 +1,6 @@
 #include "sinks/files/exposure.h"
 
+#include "log/array.h"
 #include "roles/chain/queries.h"
 #include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
@@ -55,12 +56,8 @@ static bool in_census(struct dsdn_natural *n, const struct dsdn_state *s, const 
 bool dsdn_natural_update(struct dsdn_natural *n, const struct dsdn_state *s)
 {
     const struct dsdn_table *t = dsdn_table_whole(s, dsdn_TABLE_node);
-    if (t->row_end > n->cnt) {
-        struct dsdn_natural_node *nodes = realloc(n->nodes, t->row_end * sizeof *nodes);
-        if (!nodes) return false;
-        memset(nodes + n->cnt, 0, (t->row_end - n->cnt) * sizeof *nodes);
-        n->nodes = nodes;
-    }
+    if (!ARRAY_RESERVE(n->nodes, n->cap, t->row_end)) return false;
+    if (t->row_end > n->cnt) memset(n->nodes + n->cnt, 0, (t->row_end - n->cnt) * sizeof *n->nodes);
     n->cnt = t->row_end;
     n->member_cnt = 0;
     n->altered = false;

@@ -39,7 +39,7 @@ struct dsdn_natural_node {
 /* The nodes by row, with their ring positions, which cost eight hashes each.  Starts zeroed. */
 struct dsdn_natural {
     struct dsdn_natural_node *nodes;
-    uint32_t cnt, member_cnt;
+    uint32_t cnt, cap, member_cnt;
     const struct dsdn_census *census; /* set by the caller, or NULL */
     bool altered;                     /* a node of the census has left, or has another operator or zone, so its plan is unknown */
 };

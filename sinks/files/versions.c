@@ -1,5 +1,6 @@
 #include "sinks/files/versions.h"
 
+#include "log/array.h"
 #include "log/bucket_objects.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
@@ -101,12 +102,9 @@ struct dsdn_version *dsdn_versions_find(const struct dsdn_versions *versions, co
 
 struct dsdn_version *dsdn_versions_add_undeclared(struct dsdn_versions *versions, const uint8_t object[32])
 {
-    struct dsdn_version *items = realloc(versions->items, (versions->cnt + 1) * sizeof *items);
-    if (!items) return NULL;
-    versions->items = items;
-    items[versions->cnt] = (struct dsdn_version){.state = DSDN_VERSION_UNFINISHED};
-    memcpy(items[versions->cnt].object, object, 32);
-    return &items[versions->cnt++];
+    struct dsdn_version added = {.state = DSDN_VERSION_UNFINISHED};
+    memcpy(added.object, object, 32);
+    return ARRAY_ADD(versions->items, versions->cnt, versions->cap, added) ? &versions->items[versions->cnt - 1] : NULL;
 }
 
 /* ---- names ---- */

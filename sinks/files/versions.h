@@ -28,7 +28,7 @@ struct dsdn_version {
 
 struct dsdn_versions {
     struct dsdn_version *items; /* newest first */
-    size_t cnt;
+    size_t cnt, cap;
 };
 
 /* dsdn_versions_load lists the owner's objects, except those that the owner deleted.  Free the list after a failure too. */

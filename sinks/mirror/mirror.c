@@ -1,5 +1,6 @@
 #include "sinks/mirror/private.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "sinks/mirror/advice.h"
 #include "sinks/mirror/copy.h"
@@ -330,13 +331,8 @@ static int note_changes(struct dsdn_mirror *m, const struct dsdn_engine *e, stru
     uint32_t cnt;
     int rc = dsdn_engine_changes(e, &rows, &cnt, error);
     if (rc) return rc;
-    if (m->change_cnt + cnt > m->change_cap) {
-        size_t cap = 2 * m->change_cap + cnt;
-        struct mirror_change *grown = realloc(m->changes, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the changes of a batch");
-        m->changes = grown;
-        m->change_cap = cap;
-    }
+    if (!ARRAY_RESERVE(m->changes, m->change_cap, m->change_cnt + cnt))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the changes of a batch");
     for (uint32_t i = 0; i < cnt; i++) {
         struct mirror_change *c = &m->changes[m->change_cnt++];
         c->table = rows[i].table;

@@ -2,6 +2,7 @@
  * the caller's. */
 #include "sinks/node/private.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "roles/book/queries.h"
 #include "roles/dsdn.h"
@@ -163,14 +164,7 @@ uint64_t node_mark(const struct dsdn_node *n, const uint8_t what[32], uint64_t n
 /* False: no memory; then nothing is run for others. */
 static bool room_to_pass(struct compute *c, const struct dsdn_state *s)
 {
-    uint32_t rows = s->tables[dsdn_TABLE_workload].row_end, cap = rows + rows / 2;
-    if (rows <= c->passed_cap) return true;
-    struct passed *grown = realloc(c->passed, cap * sizeof *grown);
-    if (!grown) return false;
-    memset(grown + c->passed_cap, 0, (cap - c->passed_cap) * sizeof *grown);
-    c->passed = grown;
-    c->passed_cap = cap;
-    return true;
+    return ARRAY_RESERVE_ZEROED(c->passed, c->passed_cap, s->tables[dsdn_TABLE_workload].row_end);
 }
 
 void node_errand_forget(struct errand *e)

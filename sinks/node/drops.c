@@ -1,18 +1,13 @@
 #include "sinks/node/drops.h"
 
+#include "log/array.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
 bool drops_add(struct drops *d, const struct drop *drop)
 {
-    if (d->cnt == d->cap) {
-        const uint32_t cap = 2 * d->cap + 16;
-        struct drop *grown = realloc(d->all, cap * sizeof *grown);
-        if (!grown) return false;
-        d->all = grown;
-        d->cap = cap;
-    }
-    d->all[d->cnt++] = *drop;
+    if (!ARRAY_ADD(d->all, d->cnt, d->cap, *drop)) return false;
     d->job_cnt += drop->has_job;
     return true;
 }

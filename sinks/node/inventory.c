@@ -5,12 +5,13 @@
  * first compared with the directories. */
 #include "sinks/node/private.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 enum {
     RECHECK_MS = 5000,    /* at least, between two checks ... */
-    REPLICAS_PER_MS = 10, /* ... and 100 seconds more for a million replicas */
-    LOST_FIRST = 16
+    REPLICAS_PER_MS = 10  /* ... and 100 seconds more for a million replicas */
 };
 
 static int by_content(const void *a, const void *b)
@@ -23,15 +24,9 @@ static int by_content(const void *a, const void *b)
 void dsdn_node_lost(struct dsdn_node *n, const uint8_t content[32])
 {
     n->stale = true;
-    if (n->lost_cnt == n->lost_cap) {
-        uint32_t cap = n->lost_cap ? 2 * n->lost_cap : LOST_FIRST;
-        struct lost_file *lost = realloc(n->lost, cap * sizeof *lost);
-        if (!lost) {
-            dsdn_node_recheck(n);
-            return;
-        }
-        n->lost = lost;
-        n->lost_cap = cap;
+    if (!ARRAY_ROOM(n->lost, n->lost_cnt, n->lost_cap)) {
+        dsdn_node_recheck(n);
+        return;
     }
     n->lost[n->lost_cnt].waits = false;
     memcpy(n->lost[n->lost_cnt++].content, content, 32);

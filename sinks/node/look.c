@@ -1,6 +1,7 @@
 /* look.c: what the state asks of the node, compared with what is being done about it. */
 #include "sinks/node/private.h"
 
+#include "log/array.h"
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
 #include "roles/duties/former.h"
@@ -37,17 +38,9 @@ struct look {
 static struct task *append(struct look *l)
 {
     struct dsdn_node *n = l->n;
-    if (n->task_cnt == n->task_cap) {
-        uint32_t cap = n->task_cap ? 2 * n->task_cap : 64;
-        struct task *tasks = realloc(n->tasks, cap * sizeof *tasks);
-        if (!tasks) {
-            l->failed = true;
-            return NULL;
-        }
-        n->tasks = tasks;
-        n->task_cap = cap;
-    }
-    return &n->tasks[n->task_cnt++];
+    if (ARRAY_ROOM(n->tasks, n->task_cnt, n->task_cap)) return &n->tasks[n->task_cnt++];
+    l->failed = true;
+    return NULL;
 }
 
 /* Of a chunk that is to go: its owner did not ask for that. */

@@ -4,6 +4,7 @@
  * at any moment does what is left.  What it says twice counts once, because both bundles have the nonce that comes next. */
 #include "sinks/node/private.h"
 
+#include "log/array.h"
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
@@ -24,14 +25,7 @@ static bool park(struct pay *p, const struct dsdn_state *s, const struct claim *
 {
     uint32_t row = dsdn_receipt_find(s, c->receipt);
     if (row == DSDN_NO_ROW) return true;
-    if (row >= p->parked_cap) {
-        uint32_t cap = s->tables[dsdn_TABLE_receipt].row_end;
-        struct parked *grown = realloc(p->parked, cap * sizeof *grown);
-        if (!grown) return false;
-        memset(grown + p->parked_cap, 0, (cap - p->parked_cap) * sizeof *grown);
-        p->parked = grown;
-        p->parked_cap = cap;
-    }
+    if (!ARRAY_RESERVE_ZEROED(p->parked, p->parked_cap, row + 1)) return false;
     p->parked[row] = (struct parked){dsdn_load64(c->receipt), c->task.next_ms, c->task.tries};
     return true;
 }

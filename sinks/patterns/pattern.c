@@ -3,6 +3,7 @@
  *     comment -> list and quotes -> braces -> backslashes -> paths -> brackets -> stars -> Unicode forms */
 #include "sinks/patterns/pattern.h"
 
+#include "log/array.h"
 #include "log/typed.h"
 #include "sinks/files/unicode.h"
 #include "sinks/patterns/paths.h"
@@ -28,10 +29,8 @@ bool pattern_add(struct pattern *pattern, const char *glob, enum pattern_reading
         if ((pattern->globs[i].reading == PATTERN_NEAR) == (reading == PATTERN_NEAR) &&
             strcmp(pattern->globs[i].text, glob) == 0)
             return true;
-    struct pattern_glob *globs = reallocarray(pattern->globs, pattern->cnt + 1, sizeof *globs);
-    if (!globs) return false;
-    pattern->globs = globs;
-    struct pattern_glob *added = &globs[pattern->cnt++];
+    if (!ARRAY_ROOM(pattern->globs, pattern->cnt, pattern->cap)) return false;
+    struct pattern_glob *added = &pattern->globs[pattern->cnt++];
     size_t len = strpbrk(glob, "*?") ? 0 : strlen(glob);
     if (len && glob[len - 1] == '/') len--;
     *added = (struct pattern_glob){glob_new(glob, reading == PATTERN_NEAR), strdup(glob), reading, len};

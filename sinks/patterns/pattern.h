@@ -25,7 +25,7 @@ struct pattern_glob {
 
 struct pattern {
     struct pattern_glob *globs;
-    size_t cnt;
+    size_t cnt, cap;
     size_t typo_len_min; /* of the names in which a typing error is suspected */
     bool names_a_file;   /* one that exists, possibly in a folder that is excluded anyway */
 };

@@ -1,5 +1,6 @@
 #include "sinks/patterns/rules.h"
 
+#include "log/array.h"
 #include "log/typed.h"
 
 #include <stdio.h>
@@ -32,15 +33,14 @@ static int add(struct rules *rules, struct rule rule, struct pattern_context con
     if ((rules->path && rules->cnt == RULES_MAX) || rules->glob_cnt > RULES_GLOBS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s: there are too many patterns",
                          describe(rules, &rule, where));
-    struct rule *items = reallocarray(rules->items, rules->cnt + 1, sizeof *items);
-    if (!items) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a pattern");
-    rules->items = items;
+    if (!ARRAY_ROOM(rules->items, rules->cnt, rules->cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a pattern");
     context.is_exception = rule.kind != RULE_EXCLUDES;
     int rc = pattern_parse(
         &rule.pattern,
         (struct dsdn_line){rule.text.at + context.is_exception, rule.text.len - context.is_exception},
         &context, &why);
-    items[rules->cnt++] = rule;
+    rules->items[rules->cnt++] = rule;
     rules->has_exceptions |= context.is_exception;
     if (rules->path) rules->glob_cnt += rule.pattern.cnt;
     return rc ? dsdn_fail(error, rc, "%s: %s", describe(rules, &rule, where), why.message) : DSDN_OK;

@@ -28,7 +28,7 @@ struct rule {
 /* It starts zeroed.  rules_free is due after a failure too. */
 struct rules {
     struct rule *items;
-    size_t cnt, glob_cnt;
+    size_t cnt, cap, glob_cnt;
     char *path, *text; /* of the file; NULL for options */
     bool has_exceptions;
 };

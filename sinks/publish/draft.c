@@ -1,5 +1,6 @@
 #include "sinks/publish/draft.h"
 
+#include "log/array.h"
 #include "log/json_value.h"
 #include "log/kind.h"
 #include "log/transaction.h"
@@ -167,9 +168,8 @@ int dsdn_draft_make_atomic(struct dsdn_draft *d, struct dsdn_error *error)
         if (d->events[i].event == (uint32_t)marker) return DSDN_OK;
     if (d->event_cnt >= DSDN_DRAFT_EVENTS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "an atomic transaction can have at most %u events", DSDN_DRAFT_EVENTS_MAX - 1);
-    struct dsdn_draft_event *events = realloc(d->events, (d->event_cnt + 1) * sizeof *events);
-    if (events) d->events = events;
-    uint8_t *payload = events ? calloc(1, 1) : NULL;
+    uint32_t cap = d->event_cnt;
+    uint8_t *payload = ARRAY_ROOM(d->events, d->event_cnt, cap) ? calloc(1, 1) : NULL;
     if (!payload) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an event");
     d->events[d->event_cnt++] = (struct dsdn_draft_event){.event = (uint32_t)marker, .version = 1, .payload = payload, .len = 1};
     return DSDN_OK;

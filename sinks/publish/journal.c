@@ -1,5 +1,6 @@
 #include "sinks/publish/journal.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "log/source.h"
 
@@ -111,12 +112,7 @@ static int read_record(struct dsdn_journal *j, uint64_t at, uint64_t size, uint8
         payload > size - at - sizeof head)
         return DSDN_OK;
     size_t all = sizeof head + (size_t)payload;
-    if (all > *cap) {
-        uint8_t *grown = realloc(*buffer, all);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a record of %s", j->path);
-        *buffer = grown;
-        *cap = all;
-    }
+    if (!ARRAY_RESERVE(*buffer, *cap, all)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a record of %s", j->path);
     memcpy(*buffer, head, sizeof head);
     rc = dsdn_io_read_at(j->io, j->fd, *buffer + sizeof head, payload, at + sizeof head, j->path, error);
     if (!rc) *len = record_at(j, *buffer, all);

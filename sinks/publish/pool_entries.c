@@ -1,5 +1,6 @@
 #include "sinks/publish/pool_entries.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <assert.h>
@@ -101,13 +102,7 @@ struct pool_author *pool_entries_author(const struct pool_entries *p, const uint
 static int grow_slots(struct pool_entries *p, struct dsdn_error *error)
 {
     uint32_t cnt = p->waiting.cnt + p->taken.cnt;
-    if (cnt >= p->picked_cap) {
-        uint32_t cap = p->picked_cap ? 2 * p->picked_cap : SLOTS_START;
-        struct pool_entry **picked = realloc(p->picked, cap * sizeof(struct pool_entry *));
-        if (!picked) return no_memory(error);
-        p->picked = picked;
-        p->picked_cap = cap;
-    }
+    if (!ARRAY_ROOM(p->picked, cnt, p->picked_cap)) return no_memory(error);
     if (cnt < p->slot_cnt) return DSDN_OK;
     struct pool_entry **old = p->slots;
     uint32_t old_cnt = p->slot_cnt;

@@ -1,5 +1,6 @@
 #include "sinks/publish/signer.h"
 
+#include "log/array.h"
 #include "log/fork_choice.h"
 #include "sinks/publish/genuine.h"
 #include "sinks/publish/journal.h"
@@ -41,14 +42,7 @@ static int make_room(struct dsdn_signer_file *f, uint64_t sequence, struct dsdn_
                          "cannot lock sequence %llu; the first sequence that is not final is %llu",
                          (unsigned long long)sequence, (unsigned long long)f->floor);
     uint32_t place = (uint32_t)(sequence - f->floor);
-    if (place >= f->cap) {
-        uint32_t cap = f->cap ? f->cap : 64;
-        while (cap <= place) cap *= 2;
-        struct dsdn_signed *locks = realloc(f->locks, cap * sizeof *locks);
-        if (!locks) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the locks of the signer");
-        f->locks = locks;
-        f->cap = cap;
-    }
+    if (!ARRAY_ROOM(f->locks, place, f->cap)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the locks of the signer");
     for (; f->cnt <= place; f->cnt++)
         f->locks[f->cnt] = (struct dsdn_signed){.lock = {.sequence = UINT64_MAX}};
     *out = &f->locks[place];

@@ -113,12 +113,12 @@ int s3_keys_add(struct s3_keys *keys, const struct s3_key *key, struct dsdn_erro
     const char *taken = find_by_name_or_id(keys, key->name) ? key->name : find_by_name_or_id(keys, key->id) ? key->id : NULL;
     if (taken) return dsdn_fail(error, DSDN_E_EXISTS, "the access key \"%s\" exists already", taken);
     if (keys->cnt == S3_KEYS_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a gateway has at most %d access keys", S3_KEYS_MAX);
-    struct s3_key *grown = realloc(keys->keys, (keys->cnt + 1) * sizeof *grown);
-    if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an access key");
+    /* The room for all is taken at once, because a move would leave copies of the secrets in freed memory. */
+    if (!keys->keys && !(keys->keys = calloc(S3_KEYS_MAX, sizeof *keys->keys)))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an access key");
     size_t at = keys->cnt++;
-    for (; at && by_id(key->id, &grown[at - 1]) < 0; at--) grown[at] = grown[at - 1];
-    grown[at] = *key;
-    keys->keys = grown;
+    for (; at && by_id(key->id, &keys->keys[at - 1]) < 0; at--) keys->keys[at] = keys->keys[at - 1];
+    keys->keys[at] = *key;
     return DSDN_OK;
 }
 

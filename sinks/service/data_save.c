@@ -1,6 +1,7 @@
 /* data_save.c: collects the changes of one save. */
 #include "sinks/service/data.h"
 
+#include "log/array.h"
 #include "sinks/buckets/attributes.h"
 #include "sinks/service/patch.h"
 
@@ -116,12 +117,7 @@ static int copy_entry(struct service_save *s, const struct bucket_entry *entry, 
 static int add(struct service_save *s, const struct bucket_entry *entry, struct service_usage replaced,
                struct dsdn_error *error)
 {
-    if (s->cnt == s->cap) {
-        struct saved **list = reallocarray(s->list, 2 * s->cap + 1, sizeof(struct saved *));
-        if (!list) return no_memory(error);
-        s->list = list;
-        s->cap = 2 * s->cap + 1;
-    }
+    if (!ARRAY_ROOM(s->list, s->cnt, s->cap)) return no_memory(error);
     struct saved *item = malloc(sizeof *item);
     if (!item) return no_memory(error);
     *item = (struct saved){.replaced = replaced, .order = s->cnt};

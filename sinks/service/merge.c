@@ -1,5 +1,7 @@
 #include "sinks/service/merge.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -86,24 +88,14 @@ void patch_merge_free(struct patch_merge *m)
 
 /* ---- reading the heads ---- */
 
-/* NULL: no memory. */
-static void *with_room(void *items, size_t cnt, size_t *cap, size_t size)
-{
-    if (cnt < *cap) return items;
-    items = reallocarray(items, 2 * *cap + 16, size);
-    if (items) *cap = 2 * *cap + 16;
-    return items;
-}
-
 static int add_change(struct patch_merge *m, const uint8_t *body, size_t len, size_t entry_len,
                       struct dsdn_error *error)
 {
     struct change c = {.order = m->change_cnt, .first_block = m->block_cnt};
     if (len < entry_len || !service_path_is_valid((struct dsdn_view){body + entry_len, len - entry_len}))
         return damaged(error);
-    struct change *changes = with_room(m->changes, m->change_cnt, &m->change_cap, sizeof c);
-    if (changes) m->changes = changes;
-    if (!changes || !(c.path = strndup((const char *)body + entry_len, len - entry_len)))
+    if (!ARRAY_ROOM(m->changes, m->change_cnt, m->change_cap) ||
+        !(c.path = strndup((const char *)body + entry_len, len - entry_len)))
         return no_memory(error);
     memcpy(&c.entry, body, entry_len);
     if (S_ISDIR(c.entry.mode)) c.entry.size = 0;
@@ -114,11 +106,9 @@ static int add_change(struct patch_merge *m, const uint8_t *body, size_t len, si
 static int add_block(struct patch_merge *m, const uint8_t *body, uint32_t len, struct dsdn_error *error)
 {
     if (!m->change_cnt || len < INDEX_LEN) return damaged(error);
-    struct block *blocks = with_room(m->blocks, m->block_cnt, &m->block_cap, sizeof *blocks);
-    if (!blocks) return no_memory(error);
-    m->blocks = blocks;
-    blocks[m->block_cnt++] = (struct block){m->offset + DSDN_GUEST_RECORD_HEAD + INDEX_LEN, dsdn_load32(body),
-                                            len - INDEX_LEN, m->file};
+    const struct block block = {m->offset + DSDN_GUEST_RECORD_HEAD + INDEX_LEN, dsdn_load32(body),
+                                len - INDEX_LEN, m->file};
+    if (!ARRAY_ADD(m->blocks, m->block_cnt, m->block_cap, block)) return no_memory(error);
     m->changes[m->change_cnt - 1].block_cnt++;
     return DSDN_OK;
 }

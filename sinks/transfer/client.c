@@ -1,5 +1,6 @@
 #include "sinks/transfer/client_private.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <stdio.h>
@@ -75,13 +76,9 @@ static void transfers_begin(struct dsdn_client *c, struct peer *p)
 static int transfer_make(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, uint32_t section_cnt,
                          struct transfer **out, struct dsdn_error *error)
 {
-    if (c->transfer_cnt + c->waiting_cnt == c->transfer_cap) { /* room for all, so that beginning cannot fail */
-        uint32_t cap = c->transfer_cap ? c->transfer_cap * 2 : 8;
-        struct transfer **transfers = realloc(c->transfers, cap * sizeof(struct transfer *));
-        if (!transfers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
-        c->transfers = transfers;
-        c->transfer_cap = cap;
-    }
+    /* There is room for all, so that beginning cannot fail. */
+    if (!ARRAY_ROOM(c->transfers, c->transfer_cnt + c->waiting_cnt, c->transfer_cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
     struct transfer *t = calloc(1, sizeof *t + section_cnt * sizeof *t->sections);
     for (uint32_t i = 0; t && i < node_cnt; i++) {
         int peer = dsdn_client_peer(c, nodes + (size_t)i * 32);
@@ -311,13 +308,7 @@ void dsdn_client_stop(struct dsdn_client *c, dsdn_transfer_id id)
 
 static bool request_room(struct dsdn_client *c)
 {
-    if (c->request_cnt < c->request_cap) return true;
-    uint32_t cap = c->request_cap ? c->request_cap * 2 : 64;
-    struct request *requests = realloc(c->requests, cap * sizeof *requests);
-    if (!requests) return false; /* then it is sent later */
-    c->requests = requests;
-    c->request_cap = cap;
-    return true;
+    return ARRAY_ROOM(c->requests, c->request_cnt, c->request_cap); /* without memory, it is sent later */
 }
 
 static void request_add(struct dsdn_client *c, const struct request *r)

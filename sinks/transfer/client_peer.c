@@ -1,5 +1,6 @@
 #include "sinks/transfer/client_private.h"
 
+#include "log/array.h"
 #include "log/hash.h"
 #include "sinks/transfer/activity.h"
 
@@ -13,13 +14,7 @@ int dsdn_client_peer(struct dsdn_client *c, const uint8_t node[32])
 {
     for (uint32_t i = 0; i < c->peer_cnt; i++)
         if (dsdn_equal32(c->peers[i].node, node)) return (int)i;
-    if (c->peer_cnt == c->peer_cap) {
-        uint32_t cap = c->peer_cap ? c->peer_cap * 2 : 16;
-        struct peer *peers = realloc(c->peers, cap * sizeof *peers);
-        if (!peers) return NO_PEER;
-        c->peers = peers;
-        c->peer_cap = cap;
-    }
+    if (!ARRAY_ROOM(c->peers, c->peer_cnt, c->peer_cap)) return NO_PEER;
     struct peer *p = &c->peers[c->peer_cnt];
     *p = (struct peer){.window = DSDN_CLIENT_WINDOW_FIRST};
     memcpy(p->node, node, 32);

@@ -1,5 +1,7 @@
 #include "verifier/portable/json.h"
 
+#include "log/array.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -108,12 +110,7 @@ static bool read_value(struct parser *p, struct portable_json *v);
 
 static struct portable_json *add_item(struct portable_json *v)
 {
-    const bool is_full = (v->cnt & (v->cnt - 1)) == 0;
-    struct portable_json *items =
-        is_full ? reallocarray(v->items, v->cnt ? 2 * v->cnt : 1, sizeof *items) : v->items;
-    if (!items) return NULL;
-    v->items = items;
-    return memset(&items[v->cnt++], 0, sizeof *items);
+    return ARRAY_ADD(v->items, v->cnt, v->cap, (struct portable_json){0}) ? &v->items[v->cnt - 1] : NULL;
 }
 
 static bool read_key(struct parser *p, const struct portable_json *object, struct portable_json *member)

@@ -14,7 +14,7 @@ struct portable_json {
     char *string;
     int64_t integer;
     struct portable_json *items;
-    size_t cnt;
+    size_t cnt, cap;
 };
 
 struct portable_json_error {

@@ -2,6 +2,7 @@
  * differ between replays, so no result may depend on the order in which objects are looked at. */
 #include "views/tiers/account.h"
 
+#include "log/array.h"
 #include "log/bucket_objects.h"
 #include "roles/amount.h"
 #include "roles/economy/queries.h"
@@ -38,7 +39,7 @@ struct watched {
     bool troubled; /* something of it was failing before or after this batch */
     struct tier_stock stock;
     struct slot *slots;
-    uint32_t slot_cnt;
+    uint32_t slot_cnt, slot_cap;
     struct watched *next_queued;
     LIST_ENTRY(watched) link; /* in the customer's heads or short_objects */
 };
@@ -352,10 +353,7 @@ static void judge_slot(const struct tier_meter *m, struct watched *w, uint32_t i
 
 static bool grow_slots(struct watched *w, uint32_t cnt)
 {
-    struct slot *grown = reallocarray(w->slots, cnt, sizeof *grown);
-    if (!grown) return false;
-    memset(grown + w->slot_cnt, 0, (cnt - w->slot_cnt) * sizeof *grown);
-    w->slots = grown;
+    if (!ARRAY_RESERVE_ZEROED(w->slots, w->slot_cap, cnt)) return false;
     w->slot_cnt = cnt;
     return true;
 }

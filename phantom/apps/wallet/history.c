@@ -5,6 +5,7 @@
  * wallet's coins. */
 #include "phantom/apps/wallet/events.h"
 
+#include "log/array.h"
 #include "phantom/rules/ledger/mint.h"
 #include "phantom/rules/shards/route.h"
 
@@ -39,12 +40,7 @@ struct history {
 
 static int add(struct history *h, struct entry entry, struct dsdn_error *error)
 {
-    if (h->cnt == h->cap) {
-        struct entry *grown = reallocarray(h->entries, 2 * h->cap + 64, sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the history");
-        h->entries = grown;
-        h->cap = 2 * h->cap + 64;
-    }
+    if (!ARRAY_ROOM(h->entries, h->cnt, h->cap)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the history");
     entry.serial = h->cnt;
     h->entries[h->cnt++] = entry;
     return 0;

@@ -2,6 +2,7 @@
  * repeats what it spends, so it cannot make the wallet lose any. */
 #include "phantom/apps/wallet/events.h"
 
+#include "log/array.h"
 #include "net/clock.h"
 
 #include <stdlib.h>
@@ -123,12 +124,8 @@ int wallet_add_coin(struct wallet *w, struct wallet_coin coin, struct dsdn_error
 {
     const struct phantom_book_entry *entry = wallet_owner(w, coin.coin.kind, coin.coin.lock);
     if (!entry) return 0;
-    if (w->coin_cnt == w->coin_cap) {
-        struct wallet_coin *grown = realloc(w->coins, (2 * w->coin_cap + 64) * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the wallet's coins");
-        w->coins = grown;
-        w->coin_cap = 2 * w->coin_cap + 64;
-    }
+    if (!ARRAY_ROOM(w->coins, w->coin_cnt, w->coin_cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the wallet's coins");
     coin.chain = entry->path.chain;
     w->coins[w->coin_cnt++] = coin;
     return 0;

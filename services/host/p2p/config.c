@@ -2,6 +2,7 @@
 
 #include "adapters/p2p/discovery.h"
 #include "adapters/primary.h"
+#include "log/array.h"
 #include "log/io.h"
 #include "log/suggest.h"
 #include "log/text/number.h"
@@ -81,12 +82,8 @@ bool config_list_add(struct config_list *list, const char *item)
 {
     for (uint32_t i = 0; i < list->cnt; i++)
         if (strcmp(list->items[i], item) == 0) return true;
-    char **items = realloc(list->items, (list->cnt + 2) * sizeof *items);
-    if (!items) return false;
-    list->items = items;
-    items[list->cnt] = strdup(item);
-    if (!items[list->cnt]) return false;
-    items[++list->cnt] = NULL;
+    if (!ARRAY_RESERVE(list->items, list->cap, list->cnt + 2) || !(list->items[list->cnt] = strdup(item))) return false;
+    list->items[++list->cnt] = NULL;
     return true;
 }
 

@@ -16,7 +16,7 @@ enum config_file { CONFIG_SETTINGS = 1, CONFIG_ADDED = 2, CONFIG_NETWORK = 4 };
 
 struct config_list {
     char **items; /* NULL, or ended by NULL */
-    uint32_t cnt;
+    uint32_t cnt, cap;
 };
 
 /* Zero or NULL: the key is not set.  It owns its strings. */

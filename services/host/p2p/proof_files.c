@@ -1,6 +1,7 @@
 #include "services/host/p2p/proof_files.h"
 
 #include "adapters/days/store.h"
+#include "log/array.h"
 #include "log/hash.h"
 
 #include <assert.h>
@@ -170,14 +171,7 @@ static uint8_t *find_entry(struct files *s, uint64_t height, struct open_file **
 
 static bool append_to_list(struct files *s, struct file f)
 {
-    if (s->cnt == s->cap) {
-        struct file *grown = realloc(s->list, (2 * s->cap + 16) * sizeof *grown);
-        if (!grown) return false;
-        s->list = grown;
-        s->cap = 2 * s->cap + 16;
-    }
-    s->list[s->cnt++] = f;
-    return true;
+    return ARRAY_ADD(s->list, s->cnt, s->cap, f);
 }
 
 static void delete_file(struct files *s, size_t at)

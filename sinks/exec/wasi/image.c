@@ -1,5 +1,7 @@
 #include "sinks/exec/wasi/image.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 static bool is_valid_name(const char *name, size_t len)
@@ -54,13 +56,8 @@ int dsdn_wasi_files_add(struct dsdn_wasi_files *files, const struct dsdn_wasi_fi
     if (rc) return rc;
     if (files->cnt == DSDN_WASI_ENTRIES_MAX) return too_many(error);
     if (len > files->bytes_max - files->bytes) return too_large(files, error);
-    if (files->cnt == files->cap) {
-        size_t cap = files->cap ? 2 * files->cap : 16;
-        struct dsdn_wasi_file *items = realloc(files->items, cap * sizeof *items);
-        if (!items) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of files");
-        files->items = items;
-        files->cap = cap;
-    }
+    if (!ARRAY_ROOM(files->items, files->cnt, files->cap))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of files");
     char *copy = malloc(path_len + len);
     if (!copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a file of %zu bytes", len);
     memcpy(copy, file->path, path_len);

@@ -1,5 +1,7 @@
 #include "sinks/exec/wasi/link_bytes.h"
 
+#include "log/array.h"
+
 #include <stdlib.h>
 
 /* ---- reading ---- */
@@ -55,14 +57,8 @@ bool link_exports(struct dsdn_view module, const char *name)
 void link_put(struct link_writer *w, const void *bytes, size_t len)
 {
     if (!len || w->failed) return;
-    if (len > w->cap - w->len) {
-        size_t cap = 2 * (w->len + len) + 4096;
-        uint8_t *more = realloc(w->bytes, cap);
-        w->failed = !more;
-        if (!more) return;
-        w->bytes = more;
-        w->cap = cap;
-    }
+    w->failed = !ARRAY_RESERVE(w->bytes, w->cap, w->len + len);
+    if (w->failed) return;
     memcpy(w->bytes + w->len, bytes, len);
     w->len += len;
 }

@@ -4,17 +4,6 @@
 
 #include <stdlib.h>
 
-bool wasm_make_room(void **at, uint64_t wanted, uint32_t *cap, size_t size)
-{
-    uint64_t room = *cap ? 2ull * *cap : 16;
-    while (room < wanted) room *= 2;
-    void *more = room <= UINT32_MAX ? realloc(*at, room * size) : NULL;
-    if (!more) return false;
-    *at = more;
-    *cap = (uint32_t)room;
-    return true;
-}
-
 void wasm_module_init(struct wasm_module *m, struct dsdn_error *error)
 {
     memset(m, 0, sizeof *m);

@@ -9,6 +9,7 @@
 #ifndef DSDN_SINKS_EXEC_WASM_MODULE_H
 #define DSDN_SINKS_EXEC_WASM_MODULE_H
 
+#include "log/array.h"
 #include "log/base.h"
 #include "log/error.h"
 #include "roles/wasm/machine.h"
@@ -101,7 +102,7 @@ bool wasm_leave(struct wasm_module *m, uint16_t op); /* return, unreachable */
 bool wasm_module_failed(struct wasm_module *m, int code, uint64_t offset, const char *why);
 
 /* A list that grows.  wasm_push adds one, wasm_append some at once; both return the first, zeroed, or NULL
- * without memory. */
+ * without memory.  Their arguments must have no side effects. */
 #define WASM_LIST_OF(type)                                                                                   \
     {                                                                                                        \
         type *at;                                                                                            \
@@ -109,8 +110,9 @@ bool wasm_module_failed(struct wasm_module *m, int code, uint64_t offset, const 
     }
 #define WASM_LIST(type) struct WASM_LIST_OF(type)
 #define wasm_append(list, some)                                                                              \
-    ((__typeof__((list)->at))wasm_grow((void **)&(list)->at, &(list)->cnt, &(list)->cap, sizeof *(list)->at, \
-                                       some))
+    ((typeof((list)->at))(ARRAY_ROOM((list)->at, (uint64_t)(list)->cnt + (some), (list)->cap)                \
+                              ? wasm_take((list)->at, &(list)->cnt, sizeof *(list)->at, some)                \
+                              : NULL))
 #define wasm_push(list) wasm_append(list, 1)
 /* Whether two pieces have the same bytes; those of an empty list may be nowhere. */
 static inline bool wasm_same(const void *a, const void *b, size_t len)
@@ -121,11 +123,9 @@ static inline bool wasm_named(struct dsdn_view name, const char *text)
 {
     return name.len == strlen(text) && wasm_same(name.bytes, text, name.len);
 }
-bool wasm_make_room(void **at, uint64_t wanted, uint32_t *cap, size_t size);
-static inline void *wasm_grow(void **at, uint32_t *cnt, uint32_t *cap, size_t size, uint32_t some)
+static inline void *wasm_take(void *at, uint32_t *cnt, size_t size, uint32_t some)
 {
-    if ((*cap - *cnt < some || !*cap) && !wasm_make_room(at, (uint64_t)*cnt + some, cap, size)) return NULL;
-    void *first = (uint8_t *)*at + *cnt * size;
+    void *first = (uint8_t *)at + *cnt * size;
     *cnt += some;
     return memset(first, 0, some * size);
 }
