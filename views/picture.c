@@ -1,5 +1,7 @@
 #include "views/picture.h"
 
+#include "log/array.h"
+#include "log/hash_table.h"
 #include "views/catalogues.h"
 #include "views/event.h"
 #include "views/flows.h"
@@ -22,17 +24,20 @@ struct span {
 /* How often one author came to one outcome; the first place is kept. */
 struct refusals {
     uint8_t author[32];
-    dsdn_outcome outcome; /* OK: the slot is free */
+    dsdn_outcome outcome;
     uint64_t count, sequence;
     uint32_t bundle, event;
 };
+
+enum { REFUSALS_KEY_LEN = offsetof(struct refusals, outcome) + sizeof(dsdn_outcome) };
 
 struct picture {
     struct span spans[PICTURE_SPANS];
     uint32_t span_cnt;
     uint64_t width;            /* batches of a full span: doubled when there is no room for another */
-    struct refusals *refusals; /* open addressing; refusal_cap is a power of two */
+    struct refusals *refusals;
     size_t refusal_cnt, refusal_cap;
+    struct dsdn_hash_table refusal_places; /* by author and outcome */
     const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
     uint32_t table_cnt;
     struct dsdn_text rejected; /* the first of these events, in a JSON array that is still open */
@@ -54,6 +59,7 @@ void picture_clear(struct picture *p)
     flows_free(p->flows);
     free(p->ledger_flows);
     free(p->refusals);
+    dsdn_hash_table_free(&p->refusal_places);
     dsdn_text_free(&p->rejected);
     memset(p, 0, sizeof *p);
     p->width = 1;
@@ -86,46 +92,22 @@ static void halve(struct picture *p)
     p->width *= 2;
 }
 
-static struct refusals *find(struct refusals *list, size_t cap, const uint8_t author[32],
-                             dsdn_outcome outcome)
-{
-    size_t i = (dsdn_load64(author + 8) ^ (uint64_t)outcome * UINT64_C(0x9E3779B97F4A7C15)) & (cap - 1);
-    while (list[i].outcome && (list[i].outcome != outcome || !dsdn_equal32(list[i].author, author)))
-        i = (i + 1) & (cap - 1);
-    return &list[i];
-}
-
-static int grow(struct picture *p, struct dsdn_error *error)
-{
-    size_t cap = p->refusal_cap ? 2 * p->refusal_cap : 256;
-    if (2 * p->refusal_cnt < p->refusal_cap) return DSDN_OK;
-    struct refusals *list = calloc(cap, sizeof *list);
-    if (!list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the authors of rejected events");
-    for (size_t i = 0; i < p->refusal_cap; i++)
-        if (p->refusals[i].outcome)
-            *find(list, cap, p->refusals[i].author, p->refusals[i].outcome) = p->refusals[i];
-    free(p->refusals);
-    p->refusals = list;
-    p->refusal_cap = cap;
-    return DSDN_OK;
-}
-
 static int refused(struct picture *p, const struct dsdn_prepared *batch, uint32_t op,
                    struct dsdn_error *error)
 {
     static const uint8_t authority[32];
-    struct refusals r = {.outcome = batch->outcomes[op], .sequence = batch->batch.header.sequence};
-    int rc = grow(p, error);
-    if (rc) return rc;
+    struct refusals r = {.outcome = batch->outcomes[op], .count = 1, .sequence = batch->batch.header.sequence};
     dsdn_prepared_position(batch, op, &r.bundle, &r.event);
     const struct dsdn_bundle *bundle = &batch->bundles[r.bundle].bundle;
     memcpy(r.author, bundle->kind == DSDN_BUNDLE_AUTHORITY ? authority : bundle->author, 32);
-    struct refusals *known = find(p->refusals, p->refusal_cap, r.author, r.outcome);
-    if (!known->outcome) {
-        *known = r;
-        p->refusal_cnt++;
+    DSDN_HASH_TABLE_FIND(found, &p->refusal_places, &r, REFUSALS_KEY_LEN) {
+        if (memcmp(&p->refusals[found.value], &r, REFUSALS_KEY_LEN) != 0) continue;
+        p->refusals[found.value].count++;
+        return DSDN_OK;
     }
-    known->count++;
+    if (!dsdn_hash_table_reserve(&p->refusal_places, p->refusal_cnt + 1) || !ARRAY_ADD(p->refusals, p->refusal_cnt, p->refusal_cap, r))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the authors of rejected events");
+    dsdn_hash_table_add(&p->refusal_places, &r, REFUSALS_KEY_LEN, p->refusal_cnt - 1);
     return DSDN_OK;
 }
 
@@ -344,7 +326,7 @@ static void put_authors(struct dsdn_text *t, const struct dsdn_catalogue *catalo
 
 void picture_members(const struct picture *p, struct dsdn_text *t, const struct dsdn_catalogue *catalogue)
 {
-    size_t cnt = 0;
+    const size_t cnt = p->refusal_cnt;
     struct refusals *list = calloc(p->refusal_cnt + 1, sizeof *list);
     struct group *groups = calloc(p->refusal_cnt + 1, sizeof *groups);
     if (catalogue_time_unit(catalogue)) dsdn_text_member_string(t, "time_unit", catalogue_time_unit(catalogue));
@@ -354,9 +336,8 @@ void picture_members(const struct picture *p, struct dsdn_text *t, const struct 
     if (p->flows) flows_member(p->flows, t);
     ledger_flows_member(p->ledger_flows, t);
     if (!list || !groups) t->failed = DSDN_E_NO_MEMORY;
-    for (size_t i = 0; list && i < p->refusal_cap; i++)
-        if (p->refusals[i].outcome) list[cnt++] = p->refusals[i];
     if (list && groups) {
+        if (cnt) memcpy(list, p->refusals, cnt * sizeof *list);
         qsort(list, cnt, sizeof *list, by_outcome);
         put_refusals(t, catalogue, list, groups, group(list, cnt, false, groups));
         memset(groups, 0, (cnt + 1) * sizeof *groups);

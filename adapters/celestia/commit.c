@@ -3,6 +3,8 @@
 #include "adapters/celestia/zip215.h"
 #include "log/hash.h"
 
+#include <stdlib.h>
+
 static const char *const check_texts[] = {
     [DSDN_CELESTIA_OK] = "nothing is wrong",
     [DSDN_CELESTIA_BAD_SHAPE] = "a field has an invalid length or value",
@@ -138,17 +140,18 @@ int dsdn_celestia_verify_votes(const struct dsdn_celestia_block *b, struct dsdn_
     return verify_votes(b, cache, UINT64_MAX, counts, check, error);
 }
 
+static int compare_keys(const void *a, const void *b)
+{
+    return memcmp(*(const uint8_t *const *)a, *(const uint8_t *const *)b, 32);
+}
+
 static bool has_key_twice(const struct dsdn_celestia_block *b)
 {
-    enum { PLACES = 2 * DSDN_CELESTIA_VALIDATORS_MAX };
-    const uint8_t *keys[PLACES] = {NULL};
-    for (uint32_t i = 0; i < b->validator_cnt; i++) {
-        const uint8_t *key = b->validators[i].key.bytes;
-        uint32_t at = dsdn_load32(key) % PLACES;
-        for (; keys[at]; at = (at + 1) % PLACES)
-            if (dsdn_equal32(keys[at], key)) return true;
-        keys[at] = key;
-    }
+    const uint8_t *keys[DSDN_CELESTIA_VALIDATORS_MAX];
+    for (uint32_t i = 0; i < b->validator_cnt; i++) keys[i] = b->validators[i].key.bytes;
+    qsort(keys, b->validator_cnt, sizeof *keys, compare_keys);
+    for (uint32_t i = 1; i < b->validator_cnt; i++)
+        if (dsdn_equal32(keys[i - 1], keys[i])) return true;
     return false;
 }
 

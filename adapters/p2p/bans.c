@@ -4,52 +4,55 @@
 
 enum { KEY, HOST };
 
-static uint16_t *chain_of(const struct bans *b, int kind, uint64_t hash)
+static struct ban *find(const struct bans *b, int kind, uint64_t hash)
 {
-    return &b->ring[(hash >> 1) % BANS_MAX].first[kind];
+    DSDN_HASH_TABLE_FIND(found, &b->newest[kind], &hash, sizeof hash) {
+        struct ban *ban = found.item;
+        if (ban->hash[kind] == hash) return ban;
+    }
+    return NULL;
 }
 
-static void enter(struct bans *b, uint32_t at, int kind, uint64_t hash)
+static void leave(struct bans *b, const struct ban *ban, int kind)
 {
-    b->ring[at].hash[kind] = hash;
-    if (!hash) return;
-    b->ring[at].next[kind] = *chain_of(b, kind, hash);
-    *chain_of(b, kind, hash) = (uint16_t)(at + 1);
+    dsdn_hash_table_remove(&b->newest[kind], &ban->hash[kind], sizeof ban->hash[kind], (uintptr_t)ban);
 }
 
-static void leave(struct bans *b, uint32_t at, int kind)
+/* A new ban outlasts an earlier one, so it takes its place. */
+static void enter(struct bans *b, struct ban *ban, int kind, uint64_t hash)
 {
-    if (!b->ring[at].hash[kind]) return;
-    uint16_t *link = chain_of(b, kind, b->ring[at].hash[kind]);
-    while (*link != at + 1) link = &b->ring[*link - 1].next[kind];
-    *link = b->ring[at].next[kind];
+    leave(b, ban, kind);
+    const struct ban *earlier = find(b, kind, hash);
+    if (earlier) leave(b, earlier, kind);
+    ban->hash[kind] = hash;
+    if (hash && dsdn_hash_table_reserve(&b->newest[kind], b->newest[kind].cnt + 1))
+        dsdn_hash_table_add(&b->newest[kind], &hash, sizeof hash, (uintptr_t)ban);
 }
 
 void bans_add(struct bans *b, uint64_t key, uint64_t host, uint64_t now_ms)
 {
     if (!b->ring && !(b->ring = calloc(BANS_MAX, sizeof *b->ring))) return;
-    uint32_t at = (uint32_t)(b->cnt++ % BANS_MAX);
-    leave(b, at, KEY);
-    leave(b, at, HOST);
-    enter(b, at, KEY, key);
-    enter(b, at, HOST, host);
-    b->ring[at].until_ms = now_ms + BAN_MS;
+    struct ban *ban = &b->ring[b->cnt++ % BANS_MAX];
+    enter(b, ban, KEY, key);
+    enter(b, ban, HOST, host);
+    ban->until_ms = now_ms + BAN_MS;
 }
 
 static bool has(const struct bans *b, int kind, uint64_t hash, uint64_t now_ms)
 {
-    for (uint16_t n = hash ? *chain_of(b, kind, hash) : 0; n; n = b->ring[n - 1].next[kind])
-        if (b->ring[n - 1].hash[kind] == hash && now_ms < b->ring[n - 1].until_ms) return true;
-    return false;
+    const struct ban *ban = find(b, kind, hash);
+    return ban && now_ms < ban->until_ms;
 }
 
 bool bans_has(const struct bans *b, uint64_t key, uint64_t host, uint64_t now_ms)
 {
-    return b->ring && (has(b, KEY, key, now_ms) || has(b, HOST, host, now_ms));
+    return has(b, KEY, key, now_ms) || has(b, HOST, host, now_ms);
 }
 
 void bans_clear(struct bans *b)
 {
     free(b->ring);
+    dsdn_hash_table_free(&b->newest[KEY]);
+    dsdn_hash_table_free(&b->newest[HOST]);
     *b = (struct bans){.ring = NULL};
 }

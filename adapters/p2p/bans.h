@@ -3,18 +3,19 @@
 #define DSDN_ADAPTERS_P2P_BANS_H
 
 #include "log/base.h"
+#include "log/hash_table.h"
 
 enum { BANS_MAX = 10000, BAN_MS = 24 * 3600 * 1000 };
 
 /* Keys and addresses are given as keyed hashes; 0: none. */
 struct ban {
     uint64_t hash[2], until_ms; /* of the key, and of the address */
-    uint16_t first[2], next[2]; /* the chains of two hash tables over the ring: an index plus one */
 };
 
 /* Zeroed: empty. */
 struct bans {
     struct ban *ring;
+    struct dsdn_hash_table newest[2]; /* the latest ban of each key, and of each address */
     uint64_t cnt; /* that were ever added */
 };
 

@@ -2,6 +2,7 @@
 
 #include "audit/tell/members.h"
 #include "log/array.h"
+#include "log/hash_table.h"
 #include "views/tokens.h"
 #include "log/hash.h"
 #include "log/source.h"
@@ -14,7 +15,7 @@
 
 #include <stdlib.h>
 
-enum { FIRST_CAP = 1024, SUBJECT_AT = 11 /* in the key of a deadline: clock, time, kind */ };
+enum { SUBJECT_AT = 11 /* in the key of a deadline: clock, time, kind */ };
 
 enum part { BEFORE, MADE, SIGNED, PAID, BACK, DEDUCTED, PARTS };
 struct sum {
@@ -28,7 +29,7 @@ enum check { SIGNATURE, PROOF, CHECKS };
 struct known {
     uint8_t key[32];
     uint64_t units;
-    bool there, owed; /* there: the place is taken */
+    bool owed;
 };
 
 /* A deadline after which a receipt was paid or gone.  Events of its batch come first, and are looked at when that is over. */
@@ -44,8 +45,9 @@ struct pending {
 
 struct receipts {
     struct dsdn_engine *engine;
-    struct known *known; /* open addressing */
+    struct known *known;
     size_t known_cnt, known_cap;
+    struct dsdn_hash_table by_key; /* places in `known` */
     struct ended *ended;
     size_t ended_cnt, ended_cap;
     struct pending *pending;
@@ -64,40 +66,29 @@ static void count(struct sum *s, uint64_t units)
     s->units += units;
 }
 
-static struct known *place_of(const struct receipts *r, const uint8_t key[32])
+static struct known *find(const struct receipts *r, const uint8_t key[32])
 {
-    size_t at = dsdn_load64(key) & (r->known_cap - 1); /* keys are hashes */
-    while (r->known[at].there && !dsdn_equal32(r->known[at].key, key)) at = (at + 1) & (r->known_cap - 1);
-    return &r->known[at];
+    DSDN_HASH_TABLE_FIND(found, &r->by_key, key, 32)
+        if (dsdn_equal32(r->known[found.value].key, key)) return &r->known[found.value];
+    return NULL;
 }
 
-static bool grow(struct receipts *r)
+static uint64_t units_of(const struct receipts *r, const uint8_t key[32])
 {
-    struct receipts old = *r;
-    if (2 * r->known_cnt < r->known_cap) return true;
-    r->known_cap = old.known_cap ? 2 * old.known_cap : FIRST_CAP;
-    r->known = calloc(r->known_cap, sizeof *r->known);
-    if (!r->known) {
-        r->known = old.known;
-        r->known_cap = old.known_cap;
-        return false;
-    }
-    for (size_t i = 0; i < old.known_cap; i++)
-        if (old.known[i].there) *place_of(r, old.known[i].key) = old.known[i];
-    free(old.known);
-    return true;
+    const struct known *k = find(r, key);
+    return k ? k->units : 0;
 }
 
+/* The receipt is not known yet. */
 static void add(struct receipts *r, enum part part, const uint8_t key[32], uint64_t units)
 {
-    if (!grow(r)) {
+    struct known k = {.units = units, .owed = true};
+    memcpy(k.key, key, 32);
+    if (!dsdn_hash_table_reserve(&r->by_key, r->known_cnt + 1) || !ARRAY_ADD(r->known, r->known_cnt, r->known_cap, k)) {
         r->no_memory = true;
         return;
     }
-    struct known *k = place_of(r, key);
-    r->known_cnt += !k->there;
-    *k = (struct known){.units = units, .there = true, .owed = true};
-    memcpy(k->key, key, 32);
+    dsdn_hash_table_add(&r->by_key, key, 32, r->known_cnt - 1);
     count(&r->sums[part], units);
 }
 
@@ -114,8 +105,8 @@ static void add_row(struct receipts *r, enum part part, const struct dsdn_row_re
 /* It is owed no more. */
 static void settle(struct receipts *r, enum part part, const uint8_t key[32])
 {
-    struct known *k = place_of(r, key);
-    if (!k->there || !k->owed) return;
+    struct known *k = find(r, key);
+    if (!k || !k->owed) return;
     k->owed = false;
     count(&r->sums[part], k->units);
 }
@@ -151,7 +142,6 @@ struct receipts *receipts_begin(struct dsdn_engine *e)
     struct receipts *r = calloc(1, sizeof *r);
     if (!r) return NULL;
     r->engine = e;
-    r->no_memory = !grow(r);
     for (uint32_t row = 0; row < t->row_end && !r->no_memory; row++)
         if (dsdn_table_live(t, row) && dsdn_receipt_at(s, row)->reward)
             add_row(r, BEFORE, dsdn_receipt_at(s, row));
@@ -167,6 +157,7 @@ void receipts_free(struct receipts *r)
 {
     if (!r) return;
     free(r->known);
+    dsdn_hash_table_free(&r->by_key);
     free(r->ended);
     free(r->pending);
     dsdn_buffer_free(&r->decided);
@@ -183,7 +174,7 @@ static void made(struct receipts *r, const struct dsdn_prepared *p, const uint8_
     dsdn_store64(message + 64, p->batch.header.time_ms);
     dsdn_tagged("dsdn/receipt/2", message, sizeof message, key);
     uint32_t row = dsdn_receipt_find(s, key);
-    if (row != DSDN_NO_ROW && !place_of(r, key)->there) add_row(r, MADE, dsdn_receipt_at(s, row));
+    if (row != DSDN_NO_ROW && !find(r, key)) add_row(r, MADE, dsdn_receipt_at(s, row));
 }
 
 /* What the author of an event is owed now; of a workload that several nodes computed, they too. */
@@ -207,7 +198,7 @@ static void count_upheld(struct receipts *r, const struct dsdn_op *op)
     if (!dsdn_decode_dispute_resolved(op->payload, op->payload + op->len, op->version, &e) || !e.upheld)
         return;
     uint32_t row = dsdn_dispute_find(s, e.dispute);
-    if (row != DSDN_NO_ROW) count(&r->sums[SIGNED], place_of(r, dsdn_dispute_at(s, row)->receipt)->units);
+    if (row != DSDN_NO_ROW) count(&r->sums[SIGNED], units_of(r, dsdn_dispute_at(s, row)->receipt));
 }
 
 static bool has_ended(const struct receipts *r, const uint8_t key[32])
@@ -223,7 +214,7 @@ static void settle_pending(struct receipts *r)
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
     for (size_t i = r->pending_cnt; i--;) {
         uint32_t row = dsdn_receipt_find(s, r->pending[i].key);
-        struct known *k = place_of(r, r->pending[i].key);
+        struct known *k = find(r, r->pending[i].key);
         if (row != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state < DSDN_RECEIPT_READY) continue;
         if (row != DSDN_NO_ROW) {
             uint64_t left = dsdn_receipt_at(s, row)->reward + dsdn_receipt_at(s, row)->paid;
@@ -239,8 +230,8 @@ static void settle_pending(struct receipts *r)
 static void settle_refuted(struct receipts *r)
 {
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
-    for (size_t i = 0; r->refuted && i < r->known_cap; i++)
-        if (r->known[i].there && r->known[i].owed && dsdn_receipt_find(s, r->known[i].key) == DSDN_NO_ROW)
+    for (size_t i = 0; r->refuted && i < r->known_cnt; i++)
+        if (r->known[i].owed && dsdn_receipt_find(s, r->known[i].key) == DSDN_NO_ROW)
             settle(r, BACK, r->known[i].key);
     r->refuted = false;
 }
@@ -287,7 +278,7 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
         case dsdn_EVENT_usage_proof_submitted: owed_now(r, p, i); break;
         case dsdn_EVENT_entry_refuted:
         case dsdn_EVENT_bisection_step_proof: r->refuted = true; break;
-        case dsdn_EVENT_receipt_signed: count(&r->sums[SIGNED], place_of(r, key)->units); break;
+        case dsdn_EVENT_receipt_signed: count(&r->sums[SIGNED], units_of(r, key)); break;
         case dsdn_EVENT_dispute_resolved: count_upheld(r, &p->ops[i]); break;
         case dsdn_EVENT_claim_submitted: {
             /* Computing is paid later.  A row that is gone has expired after its payment, or was refuted. */

@@ -1,8 +1,8 @@
 #include "audit/heights/signed_headers.h"
 
 #include "audit/heights/certified.h"
-#include "audit/list.h"
 #include "audit/options.h"
+#include "log/array.h"
 #include "log/fork_choice/candidate_header.h"
 #include "log/hash.h"
 #include "log/signer_lock.h"
@@ -51,9 +51,7 @@ static int keep(struct signed_headers *s, uint64_t sequence, const uint8_t *byte
             "at height %" PRIu64
             ", sequencers have signed over %u batches that are not final, which is too many to compare",
             s->height, SIGNED_HEADERS_MAX);
-    if (s->cnt == s->cap && list_grow((void *)&s->list, &s->cap, ENTRY_SIZE, "signed headers", error))
-        return DSDN_E_NO_MEMORY;
-    struct signed_header *kept = malloc(sizeof *kept);
+    struct signed_header *kept = ARRAY_ROOM(s->list, s->cnt, s->cap) ? malloc(sizeof *kept) : NULL;
     if (!kept) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu signed headers", s->cnt);
     *kept = (struct signed_header){.sequence = sequence, .applied = applied};
     memcpy(kept->bytes, bytes, sizeof kept->bytes);

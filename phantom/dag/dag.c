@@ -15,7 +15,7 @@ static bool open_lane(struct phantom_dag *dag, uint32_t seat, const struct phant
     if (self_parent) {
         lane->parent_lane = self_parent->lane;
         lane->parent_position = self_parent->position;
-        lane->base = lanes[self_parent->lane].base + self_parent->position;
+        lane->base = dag->lanes[self_parent->lane].base + self_parent->position;
     }
     if (dag->lane_cap == had) return true;
     for (int i = 0; i < 2; i++) {
@@ -87,7 +87,7 @@ static void keep_step(struct phantom_dag *dag, const struct phantom_step *step, 
     open->last = j + 1 >= vertex->link_cnt;
     open->lane_cnt = step->lane_cnt;
     memcpy(open->clock, step_clock(step), step->lane_cnt * sizeof open->clock[0]);
-    all[open_cnt] = open;
+    lane->open[open_cnt] = open;
     lane->length++;
     if (witness) phantom_fame_add(dag, step, open, vertex->coins >> j & 1);
 }

@@ -1,16 +1,15 @@
 #include "phantom/node/outcomes.h"
 
+#include "log/hash_table.h"
 #include "phantom/crypto/blake3.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 
-/* A ring of entries with a chained hash table.  A link is the number of an entry plus 1. */
+/* A ring of entries, and a table with room for all of them. */
 struct phantom_outcomes {
     uint32_t mask;
     uint64_t added;
-    uint8_t secret[crypto_shorthash_KEYBYTES];
-    uint32_t *chains;
+    struct dsdn_hash_table by_id;
     struct phantom_outcome entries[];
 };
 
@@ -25,47 +24,33 @@ void phantom_event_id(uint16_t type, struct dsdn_view payload, uint8_t id[32])
 
 struct phantom_outcomes *phantom_outcomes_new(uint32_t capacity)
 {
-    struct phantom_outcomes *o = calloc(1, sizeof *o + capacity * (sizeof *o->entries + sizeof *o->chains));
-    if (!o) return NULL;
+    struct phantom_outcomes *o = calloc(1, sizeof *o + capacity * sizeof *o->entries);
+    if (!o || !dsdn_hash_table_reserve(&o->by_id, capacity)) return free(o), NULL;
     o->mask = capacity - 1;
-    o->chains = (uint32_t *)(void *)(o->entries + capacity);
-    randombytes_buf(o->secret, sizeof o->secret);
     return o;
 }
 
 void phantom_outcomes_free(struct phantom_outcomes *o)
 {
+    if (o) dsdn_hash_table_free(&o->by_id);
     free(o);
-}
-
-static uint32_t *chain_of(struct phantom_outcomes *o, const uint8_t id[32])
-{
-    uint8_t hash[crypto_shorthash_BYTES];
-    (void)crypto_shorthash(hash, id, 32, o->secret);
-    return &o->chains[dsdn_load32(hash) & o->mask];
-}
-
-/* The link that leads to this id, or the zero that ends its chain. */
-static uint32_t *link_to(struct phantom_outcomes *o, const uint8_t id[32])
-{
-    uint32_t *link = chain_of(o, id);
-    while (*link && !dsdn_equal32(o->entries[*link - 1].id, id)) link = &o->entries[*link - 1].next;
-    return link;
 }
 
 struct phantom_outcome *phantom_outcomes_find(struct phantom_outcomes *o, const uint8_t id[32])
 {
-    uint32_t link = *link_to(o, id);
-    return link ? &o->entries[link - 1] : NULL;
+    DSDN_HASH_TABLE_FIND(found, &o->by_id, id, 32) {
+        struct phantom_outcome *entry = found.item;
+        if (dsdn_equal32(entry->id, id)) return entry;
+    }
+    return NULL;
 }
 
 struct phantom_outcome *phantom_outcomes_add(struct phantom_outcomes *o, const uint8_t id[32])
 {
-    uint32_t number = (uint32_t)o->added & o->mask, *chain = chain_of(o, id);
-    struct phantom_outcome *entry = &o->entries[number];
-    if (o->added++ > o->mask) *link_to(o, entry->id) = entry->next;
-    *entry = (struct phantom_outcome){.next = *chain};
+    struct phantom_outcome *entry = &o->entries[o->added & o->mask];
+    if (o->added++ > o->mask) dsdn_hash_table_remove(&o->by_id, entry->id, 32, (uintptr_t)entry);
+    *entry = (struct phantom_outcome){0};
     memcpy(entry->id, id, 32);
-    *chain = number + 1;
+    dsdn_hash_table_add(&o->by_id, id, 32, (uintptr_t)entry);
     return entry;
 }

@@ -12,7 +12,6 @@ struct phantom_outcome {
     dsdn_outcome outcome; /* unless it is pending */
     uint64_t sequence, index;
     uint64_t submitted_ms;
-    uint32_t next; /* private */
 };
 
 struct phantom_outcomes;

@@ -96,14 +96,14 @@ struct epoch {
 };
 
 struct pool {
-    struct phantom_map by_leaf, by_subject;
+    struct dsdn_hash_table by_leaf, by_subject;
     struct phantom_list fresh, queued, sent; /* to be routed; for this seat's next vertex; with another seat or in a vertex */
     size_t bytes, queued_bytes;
     uint32_t queued_cnt;
 };
 
 struct waiting {
-    struct phantom_map by_id, by_parent;
+    struct dsdn_hash_table by_id, by_parent;
     struct phantom_list all, ready, absent;
     size_t bytes;
 };

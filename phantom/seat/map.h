@@ -1,30 +1,24 @@
-/* map.h: an intrusive hash table for keys of 32 bytes, which may repeat, and an intrusive list. */
+/* map.h: items in a hash table by keys of 32 bytes, and an intrusive list.
+ *
+ * Peers can make a key repeat very often, so the table has only the newest item of each, which leads to the others. */
 #ifndef PHANTOM_SEAT_MAP_H
 #define PHANTOM_SEAT_MAP_H
 
 #include "log/base.h"
+#include "log/hash_table.h"
 
 #define PHANTOM_OWNER(pointer, type, member) ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
 
 struct phantom_map_item {
-    struct phantom_map_item *next;
+    struct phantom_map_item *older;
     uint8_t key[32];
 };
 
-struct phantom_map {
-    struct phantom_map_item **buckets;
-    uint32_t bits, cnt;
-    uint64_t seed;
-};
-
-/* Returns false without memory. */
-bool phantom_map_init(struct phantom_map *map, uint64_t seed);
-void phantom_map_free(struct phantom_map *map);
-void phantom_map_add(struct phantom_map *map, struct phantom_map_item *item);
-void phantom_map_remove(struct phantom_map *map, struct phantom_map_item *item);
-/* The first item with this key, and the next one with the key of `item`; NULL if there is none. */
-struct phantom_map_item *phantom_map_find(const struct phantom_map *map, const uint8_t key[32]);
-struct phantom_map_item *phantom_map_next(const struct phantom_map_item *item);
+/* The table must have room for another entry. */
+void phantom_map_add(struct dsdn_hash_table *map, struct phantom_map_item *item);
+void phantom_map_remove(struct dsdn_hash_table *map, struct phantom_map_item *item);
+/* The newest item with this key, or NULL. */
+struct phantom_map_item *phantom_map_find(const struct dsdn_hash_table *map, const uint8_t key[32]);
 
 /* A circular list.  The list itself is an item, so it must not move. */
 struct phantom_list {

@@ -89,6 +89,9 @@ static int admit(struct phantom_seat *seat, struct event *event, const struct ds
     if (rc) return rc;
     if (seat->pool.bytes + size_of(event) > seat->options.pool_bytes / 4 * (event->submitted ? 4 : 3))
         return dsdn_fail(error, DSDN_E_AGAIN, "%u events are already waiting to be ordered; try again later", seat->pool.by_leaf.cnt);
+    if (!dsdn_hash_table_reserve(&seat->pool.by_leaf, seat->pool.by_leaf.cnt + 1) ||
+        !dsdn_hash_table_reserve(&seat->pool.by_subject, seat->pool.by_subject.cnt + event->subject_cnt))
+        return dsdn_fail(error, DSDN_E_AGAIN, "no memory for an event");
     if (!event->submitted && seat->host.admit && !seat->host.admit(seat->host.self, frame)) return DSDN_E_AGAIN;
     return phantom_event_check(seat, frame, error);
 }
@@ -319,6 +322,6 @@ void phantom_pool_free(struct phantom_seat *seat)
             release(EVENT_OF(item, list));
         }
     }
-    phantom_map_free(&seat->pool.by_leaf);
-    phantom_map_free(&seat->pool.by_subject);
+    dsdn_hash_table_free(&seat->pool.by_leaf);
+    dsdn_hash_table_free(&seat->pool.by_subject);
 }

@@ -39,7 +39,7 @@ static struct need *first_need(const struct phantom_seat *seat, const uint8_t id
 
 static struct need *next_need(const struct need *need)
 {
-    struct phantom_map_item *item = phantom_map_next(&need->by_parent);
+    struct phantom_map_item *item = need->by_parent.older;
     return item ? NEED(item, by_parent) : NULL;
 }
 
@@ -100,7 +100,10 @@ static void hold(struct phantom_seat *seat, uint32_t peer, const struct phantom_
 {
     struct waiting *waiting = &seat->waiting;
     size_t size = sizeof(struct waiter) + payload.len;
-    struct waiter *waiter = seat->peers[peer].waiting_bytes + size <= seat->options.waiting_bytes ? malloc(size) : NULL;
+    const bool has_room = seat->peers[peer].waiting_bytes + size <= seat->options.waiting_bytes &&
+                          dsdn_hash_table_reserve(&waiting->by_id, waiting->by_id.cnt + 1) &&
+                          dsdn_hash_table_reserve(&waiting->by_parent, waiting->by_parent.cnt + v->parent_cnt);
+    struct waiter *waiter = has_room ? malloc(size) : NULL;
     if (!waiter) return;
     *waiter = (struct waiter){.peer = peer, .since_ms = seat->now_ms, .vertex = *v, .len = payload.len};
     waiter->sponsors = position_bit(phantom_members_find(&seat->epoch.members, v->seat)) | sponsors_of(seat, v->id);

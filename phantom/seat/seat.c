@@ -135,14 +135,12 @@ int phantom_seat_new(struct dsdn_engine *engine, const struct phantom_host *host
                                     &seat->waiting.all, &seat->waiting.ready, &seat->waiting.absent};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) phantom_list_init(lists[i]);
 
-    uint64_t seed = dsdn_engine_seed(engine);
+    seat->pool.by_leaf = seat->pool.by_subject = dsdn_hash_table_seeded(dsdn_engine_seed(engine));
+    seat->waiting.by_id = seat->waiting.by_parent = seat->pool.by_leaf;
     seat->builder = dsdn_batch_builder_new();
     if (!options->skip_signatures) seat->keys = dsdn_key_cache_new(2 * PHANTOM_SEATS_MAX);
-    if (seat->builder && phantom_map_init(&seat->pool.by_leaf, seed) && phantom_map_init(&seat->pool.by_subject, seed) &&
-        phantom_map_init(&seat->waiting.by_id, seed) && phantom_map_init(&seat->waiting.by_parent, seed))
-        phantom_epoch_begin(seat);
-    else
-        phantom_seat_out_of_memory(seat);
+    if (seat->builder) phantom_epoch_begin(seat);
+    else phantom_seat_out_of_memory(seat);
     int rc = report(seat, error);
     if (rc) phantom_seat_free(seat);
     else *out = seat;
@@ -155,8 +153,8 @@ void phantom_seat_free(struct phantom_seat *seat)
     epoch_end(seat);
     phantom_pool_free(seat);
     phantom_certify_free(seat);
-    phantom_map_free(&seat->waiting.by_id);
-    phantom_map_free(&seat->waiting.by_parent);
+    dsdn_hash_table_free(&seat->waiting.by_id);
+    dsdn_hash_table_free(&seat->waiting.by_parent);
     for (uint32_t i = 0; i < PHANTOM_VERTEX_PARENTS_MAX; i++) free(seat->parents[i].step.bytes);
     free(seat->other.step.bytes);
     free(seat->out.bytes);

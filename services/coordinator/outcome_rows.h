@@ -6,6 +6,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_OUTCOME_ROWS_H
 #define DSDN_SERVICES_COORDINATOR_OUTCOME_ROWS_H
 
+#include "log/hash_table.h"
 #include "log/source.h"
 #include "statemachine/nonces.h"
 
@@ -25,9 +26,8 @@ struct outcome_row {
 /* Zeroed, it is empty. */
 struct outcome_rows {
     struct outcome_row *rows; /* their sequences never fall */
-    uint32_t cnt, cap;        /* cap is 0 or a power of two */
-    uint32_t *slots;          /* 2 * cap; 1 + the place of the oldest row with a key, or 0 */
-    uint64_t seed;
+    uint32_t cnt, cap;
+    struct dsdn_hash_table oldest; /* the place of the oldest row with each key */
 };
 
 void outcome_rows_free(struct outcome_rows *t);

@@ -7,13 +7,16 @@
 
 #include <stdlib.h>
 
-enum { BATCHES_A_TURN = 64, BYTES_A_TURN = 4 << 20, KEYS_FIRST = 1024 };
+enum { BATCHES_A_TURN = 64, BYTES_A_TURN = 4 << 20 };
 
 struct trail *trail_open(struct dsdn_follow *follow)
 {
     struct trail *t = calloc(1, sizeof *t);
     struct dsdn_store_info info;
-    if (!t) return NULL;
+    if (!t || !dsdn_hash_table_reserve(&t->by_nonce, TRAIL_WRITES)) {
+        free(t);
+        return NULL;
+    }
     dsdn_store_info(dsdn_follow_store(follow), &info);
     t->follow = follow;
     t->first = t->next = info.first_sequence;
@@ -27,42 +30,24 @@ void trail_close(struct trail *t)
     if (!t) return;
     dsdn_buffer_free(&t->buffer);
     free(t->keys);
+    dsdn_hash_table_free(&t->by_key);
+    dsdn_hash_table_free(&t->by_nonce);
     free(t->begins);
     free(t);
 }
 
 /* ---- keys ---- */
 
-/* Keys are hashes already. */
-static uint32_t place_of(const struct trail *t, const uint8_t key[32])
+static struct trail_key *find(const struct trail *t, const uint8_t key[32])
 {
-    uint32_t at = dsdn_load32(key) & (t->key_cap - 1);
-    while (t->keys[at].first.type && !dsdn_equal32(t->keys[at].key, key)) at = (at + 1) & (t->key_cap - 1);
-    return at;
-}
-
-static int make_room(struct trail *t, struct dsdn_error *error)
-{
-    if (4 * (uint64_t)t->key_cnt < 3 * (uint64_t)t->key_cap) return DSDN_OK;
-    struct trail old = *t;
-    t->key_cap = old.key_cap ? 2 * old.key_cap : KEYS_FIRST;
-    t->keys = calloc(t->key_cap, sizeof *t->keys);
-    if (!t->keys) {
-        t->keys = old.keys;
-        t->key_cap = old.key_cap;
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the events of %u rows", old.key_cnt);
-    }
-    for (uint32_t i = 0; i < old.key_cap; i++)
-        if (old.keys[i].first.type) t->keys[place_of(t, old.keys[i].key)] = old.keys[i];
-    free(old.keys);
-    return DSDN_OK;
+    DSDN_HASH_TABLE_FIND(found, &t->by_key, key, 32)
+        if (dsdn_equal32(t->keys[found.value].key, key)) return &t->keys[found.value];
+    return NULL;
 }
 
 const struct trail_key *trail_find(const struct trail *t, const uint8_t key[32])
 {
-    if (!t->key_cap) return NULL;
-    const struct trail_key *found = &t->keys[place_of(t, key)];
-    return found->first.type ? found : NULL;
+    return find(t, key);
 }
 
 /* The row that an event is about, where it is one of those that are remembered. */
@@ -80,17 +65,16 @@ static bool key_of(const struct dsdn_frame *f, uint8_t key[32])
 
 static int remember(struct trail *t, const struct dsdn_frame *f, uint64_t ordinal, struct dsdn_error *error)
 {
-    uint8_t key[32];
-    if (!key_of(f, key)) return DSDN_OK;
-    int rc = make_room(t, error);
-    if (rc) return rc;
-    struct trail_key *k = &t->keys[place_of(t, key)];
-    if (!k->first.type) {
-        t->key_cnt++;
-        memcpy(k->key, key, 32);
-        k->first = (struct trail_event){ordinal, f->type};
+    struct trail_key added = {.first = {ordinal, f->type}, .newest = {ordinal, f->type}};
+    if (!key_of(f, added.key)) return DSDN_OK;
+    struct trail_key *known = find(t, added.key);
+    if (known) {
+        known->newest = added.newest;
+        return DSDN_OK;
     }
-    k->newest = (struct trail_event){ordinal, f->type};
+    if (!dsdn_hash_table_reserve(&t->by_key, t->key_cnt + 1) || !ARRAY_ADD(t->keys, t->key_cnt, t->key_cap, added))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the events of %u rows", t->key_cnt);
+    dsdn_hash_table_add(&t->by_key, added.key, 32, t->key_cnt - 1);
     return DSDN_OK;
 }
 
@@ -112,9 +96,17 @@ static void watch(struct trail *t)
     dsdn_engine_observe(dsdn_follow_engine(t->follow), t->pending ? see : NULL, t);
 }
 
-static uint32_t *bucket_of(struct trail *t, const uint8_t author[32], uint64_t nonce)
+/* The key of `by_nonce`. */
+struct use {
+    uint8_t author[32];
+    uint64_t nonce;
+};
+
+static struct use use_of(const uint8_t author[32], uint64_t nonce)
 {
-    return &t->buckets[(dsdn_load32(author) + (uint32_t)nonce) % TRAIL_WRITES];
+    struct use use = {.nonce = nonce};
+    memcpy(use.author, author, 32);
+    return use;
 }
 
 static void tell(const struct trail *t, const struct trail_write *w)
@@ -125,9 +117,8 @@ static void tell(const struct trail *t, const struct trail_write *w)
 /* Makes room for a new one. */
 static void forget(struct trail *t, struct trail_write *w)
 {
-    uint32_t number = (uint32_t)(w - t->writes) + 1, *at = bucket_of(t, w->author, w->nonce);
-    while (*at != number) at = &t->writes[*at - 1].after;
-    *at = w->after;
+    const struct use use = use_of(w->author, w->nonce);
+    dsdn_hash_table_remove(&t->by_nonce, &use, sizeof use, (uintptr_t)w);
     t->pending -= w->state == TRAIL_PENDING;
 }
 
@@ -136,9 +127,9 @@ const struct trail_write *trail_wrote(struct trail *t, const uint8_t author[32],
 {
     struct trail_write *w = &t->writes[t->write_cnt % TRAIL_WRITES];
     if (t->write_cnt++ >= TRAIL_WRITES) forget(t, w);
-    uint32_t *bucket = bucket_of(t, author, nonce);
-    *w = (struct trail_write){.nonce = nonce, .after = *bucket};
-    *bucket = (uint32_t)(w - t->writes) + 1;
+    const struct use use = use_of(author, nonce);
+    dsdn_hash_table_add(&t->by_nonce, &use, sizeof use, (uintptr_t)w);
+    *w = (struct trail_write){.nonce = nonce};
     dsdn_event_id(message, 0, w->id);
     memcpy(w->author, author, 32);
     memcpy(w->message, message, 32);
@@ -187,9 +178,10 @@ static void judge(const struct trail *t, struct trail_write *w, const struct dsd
 /* The bundle decides every pending write with its author and nonce. */
 static void resolve(struct trail *t, const struct dsdn_bundle *b, uint64_t ordinal)
 {
-    for (uint32_t at = t->pending ? *bucket_of(t, b->author, b->nonce) : 0; at;
-         at = t->writes[at - 1].after) {
-        struct trail_write *w = &t->writes[at - 1];
+    if (!t->pending) return;
+    const struct use use = use_of(b->author, b->nonce);
+    DSDN_HASH_TABLE_FIND(found, &t->by_nonce, &use, sizeof use) {
+        struct trail_write *w = found.item;
         if (w->state != TRAIL_PENDING || w->nonce != b->nonce || !dsdn_equal32(w->author, b->author))
             continue;
         w->state = TRAIL_APPLIED;
@@ -255,7 +247,7 @@ static void begin_anew(struct trail *t)
         w->state = TRAIL_PENDING;
         w->outcome = 0;
     }
-    if (t->keys) memset(t->keys, 0, t->key_cap * sizeof *t->keys);
+    dsdn_hash_table_clear(&t->by_key);
     t->key_cnt = 0;
     t->begin_cnt = 0;
     t->next = t->first;

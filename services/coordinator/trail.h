@@ -7,6 +7,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_TRAIL_H
 #define DSDN_SERVICES_COORDINATOR_TRAIL_H
 
+#include "log/hash_table.h"
 #include "log/source.h"
 #include "statemachine/follow.h"
 
@@ -14,7 +15,7 @@
 
 struct trail_event {
     uint64_t ordinal;
-    uint16_t type; /* 0: there is none */
+    uint16_t type;
 };
 
 struct trail_key {
@@ -29,7 +30,6 @@ struct trail_write {
     uint8_t id[32]; /* of its first event */
     uint8_t author[32], message[32];
     uint64_t nonce;
-    uint32_t after; /* the next one of its bucket, + 1; 0: none */
     enum trail_state state;
     uint64_t sequence, ordinal; /* APPLIED: of its first event ... */
     bool judged;                /* ... and the outcome of the first event that is not OK, or OK */
@@ -39,14 +39,16 @@ struct trail_write {
 struct trail {
     struct dsdn_follow *follow;
     struct dsdn_buffer buffer;
-    struct trail_key *keys; /* open addressing; a free place has type 0 */
+    struct trail_key *keys;
     uint32_t key_cnt, key_cap;
+    struct dsdn_hash_table by_key; /* places in `keys` */
     uint64_t *begins; /* ordinal of the first event of batch `first` + i */
     size_t begin_cnt, begin_cap;
     uint64_t first, next, ordinal, rollbacks;
     struct trail_write writes[TRAIL_WRITES];
-    uint64_t write_cnt;                      /* ever */
-    uint32_t pending, buckets[TRAIL_WRITES]; /* by author and nonce: the first one, + 1 */
+    uint64_t write_cnt; /* ever */
+    uint32_t pending;
+    struct dsdn_hash_table by_nonce; /* the writes, by author and nonce */
     uint64_t settled;
     /* Called when a write begins, and whenever its state changes; may be NULL. */
     void (*told)(void *self, const struct trail_write *w);

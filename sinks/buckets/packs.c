@@ -14,46 +14,47 @@
 /* Positions in OWNER-HEAD-ID.OFFSET-CRC. */
 enum { NAME_HEAD = 65, NAME_ID = 130, NAME_WHOLE = 146, NAME_OFFSET = 147, NAME_CRC = 156, NAME_FETCHED = 164 };
 
+struct pack_key {
+    struct bucket_id bucket;
+    uint64_t id;
+};
+
 /* The hash has a key because other people choose the ids of their buckets. */
 uint64_t pack_hash(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
 {
-    uint8_t key[sizeof *bucket + 8], hash[8];
-    memcpy(key, bucket, sizeof *bucket);
-    dsdn_store64(key + sizeof *bucket, id);
-    crypto_shorthash(hash, key, sizeof key, p->hash_key);
+    const struct pack_key key = {*bucket, id};
+    uint8_t hash[8];
+    crypto_shorthash(hash, (const uint8_t *)&key, sizeof key, p->hash_key);
     return dsdn_load64(hash);
-}
-
-static size_t chain_of(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
-{
-    return pack_hash(p, bucket, id) % PACK_CHAINS;
 }
 
 struct pack *pack_find(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
 {
-    struct pack *pack = LIST_FIRST(&p->chains[chain_of(p, bucket, id)]);
-    while (pack && (pack->id != id || memcmp(&pack->bucket, bucket, sizeof *bucket) != 0)) pack = LIST_NEXT(pack, chain);
-    return pack;
+    const struct pack_key key = {*bucket, id};
+    DSDN_HASH_TABLE_FIND(found, &p->by_id, &key, sizeof key) {
+        struct pack *pack = found.item;
+        if (pack->id == id && memcmp(&pack->bucket, bucket, sizeof *bucket) == 0) return pack;
+    }
+    return NULL;
 }
 
 struct pack *pack_ref(struct packs *p, const struct bucket_id *bucket, uint64_t id)
 {
     struct pack *pack = pack_find(p, bucket, id);
     if (!pack) {
-        if (!(pack = calloc(1, sizeof *pack))) return NULL;
+        if (!dsdn_hash_table_reserve(&p->by_id, p->by_id.cnt + 1) || !(pack = calloc(1, sizeof *pack))) return NULL;
         pack->bucket = *bucket;
         pack->id = id;
-        size_t chain = chain_of(p, bucket, id);
-        LIST_INSERT_HEAD(&p->chains[chain], pack, chain);
+        dsdn_hash_table_add(&p->by_id, &(struct pack_key){*bucket, id}, sizeof(struct pack_key), (uintptr_t)pack);
     }
     pack->refs++;
     return pack;
 }
 
-void pack_unref(struct pack *pack)
+void pack_unref(struct packs *p, struct pack *pack)
 {
     if (--pack->refs) return;
-    LIST_REMOVE(pack, chain);
+    dsdn_hash_table_remove(&p->by_id, &(struct pack_key){pack->bucket, pack->id}, sizeof(struct pack_key), (uintptr_t)pack);
     free(pack);
 }
 
@@ -143,7 +144,7 @@ static int adopt(struct packs *p, const struct pack_found *f, struct dsdn_error 
     } else {
         rc = pack_no_memory(error);
     }
-    pack_unref(pack);
+    pack_unref(p, pack);
     return rc;
 }
 
@@ -224,10 +225,15 @@ void packs_close(struct packs *p)
     pack_read_close(p);
     pack_ship_close(p);
     while (!TAILQ_EMPTY(&p->all)) spooled_free(p, TAILQ_FIRST(&p->all));
-    for (size_t i = 0; i < PACK_CHAINS; i++)
-        while (!LIST_EMPTY(&p->chains[i])) pack_piece_free(p, LIST_FIRST(&LIST_FIRST(&p->chains[i])->pieces));
-    for (size_t i = 0; i < PACK_SHELF_CHAINS; i++)
-        for (struct pack_shelf *shelf; (shelf = p->shelves[i]); free(shelf)) p->shelves[i] = shelf->next;
+    DSDN_HASH_TABLE_EACH(at, &p->by_id) {
+        struct pack *pack = at.item;
+        pack->refs++;
+        while (!LIST_EMPTY(&pack->pieces)) pack_piece_free(p, LIST_FIRST(&pack->pieces));
+        pack_unref(p, pack);
+    }
+    dsdn_hash_table_free(&p->by_id);
+    DSDN_HASH_TABLE_EACH(at, &p->shelves) free(at.item);
+    dsdn_hash_table_free(&p->shelves);
     pthread_mutex_destroy(&p->sync_lock);
     midstate_file_free(p->midstates);
     free(p->dir);
@@ -255,7 +261,7 @@ void packs_discard(struct packs *p, const struct bucket_id *bucket, uint64_t id)
     pack->refs++;
     if (pack->spooled) spooled_free(p, pack->spooled);
     while (!LIST_EMPTY(&pack->pieces)) pack_piece_remove(p, LIST_FIRST(&pack->pieces));
-    pack_unref(pack);
+    pack_unref(p, pack);
     p->changed = true;
 }
 
@@ -270,12 +276,11 @@ static bool is_in_log(const struct packs *p, const struct pack *pack)
 
 void packs_discard_deleted(struct packs *p, const struct bucket_id *bucket)
 {
-    for (size_t i = 0; i < PACK_CHAINS; i++)
-        for (struct pack *pack = LIST_FIRST(&p->chains[i]), *next; pack; pack = next) {
-            next = LIST_NEXT(pack, chain);
-            if (pack->spooled || memcmp(&pack->bucket, bucket, sizeof *bucket) != 0) continue;
-            if (!is_in_log(p, pack)) packs_discard(p, bucket, pack->id);
-        }
+    DSDN_HASH_TABLE_EACH(at, &p->by_id) {
+        const struct pack *pack = at.item;
+        if (pack->spooled || memcmp(&pack->bucket, bucket, sizeof *bucket) != 0) continue;
+        if (!is_in_log(p, pack)) packs_discard(p, bucket, pack->id);
+    }
 }
 
 enum packs_place packs_place(const struct packs *p, const struct bucket_id *bucket, uint64_t id)

@@ -95,7 +95,7 @@ void pack_piece_free(struct packs *p, struct pack_piece *piece)
     pack_piece_unload(p, piece);
     forget_file(p, piece);
     LIST_REMOVE(piece, of_pack);
-    pack_unref(piece->pack);
+    pack_unref(p, piece->pack);
     free(piece);
 }
 

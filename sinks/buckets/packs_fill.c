@@ -93,9 +93,11 @@ void packs_need_all(struct packs *p, const struct bucket_id *bucket, bool also_o
 
 static bool has_most(const struct packs *p, const struct pack_shelf *shelf)
 {
-    for (size_t i = 0; i < PACK_SHELF_CHAINS && 2 * shelf->waiting_bytes < p->waiting_bytes; i++)
-        for (const struct pack_shelf *other = p->shelves[i]; other; other = other->next)
-            if (other->waiting_bytes > shelf->waiting_bytes) return false;
+    if (2 * shelf->waiting_bytes >= p->waiting_bytes) return true;
+    DSDN_HASH_TABLE_EACH(at, &p->shelves) {
+        const struct pack_shelf *other = at.item;
+        if (other->waiting_bytes > shelf->waiting_bytes) return false;
+    }
     return true;
 }
 

@@ -11,6 +11,7 @@
 #define DSDN_SINKS_BUCKETS_PACKS_PRIVATE_H
 
 #include "log/chunk_tree.h"
+#include "log/hash_table.h"
 #include "sinks/buckets/packs_volumes.h"
 #include "sinks/transfer/midstate_file.h"
 
@@ -19,11 +20,10 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
-enum { PACK_CHAINS = 8192, PACK_SHELF_CHAINS = 256, PACK_FDS = 32, PACK_PUSHES = 8, PACK_SEEN_LEAVES = 1 << 15 };
+enum { PACK_FDS = 32, PACK_PUSHES = 8, PACK_SEEN_LEAVES = 1 << 15 };
 
 /* A pack that something refers to. */
 struct pack {
-    LIST_ENTRY(pack) chain;
     struct bucket_id bucket;
     uint64_t id;
     uint32_t refs;
@@ -70,7 +70,6 @@ struct pack_piece {
 
 /* What a bucket has in the spool. */
 struct pack_shelf {
-    struct pack_shelf *next;
     struct bucket_id bucket;
     uint64_t next_id;           /* slot 0: a new container */
     TAILQ_HEAD(, spooled) all;  /* oldest first */
@@ -150,10 +149,10 @@ struct packs {
     bool writes, changed, stepped;
     uint64_t start_ms, now_ms; /* now_ms counts from the first step */
     struct packs_status status;
-    LIST_HEAD(, pack) chains[PACK_CHAINS];
+    struct dsdn_hash_table by_id; /* of struct pack */
     LIST_HEAD(, packs_hold) holds;
 
-    struct pack_shelf *shelves[PACK_SHELF_CHAINS];
+    struct dsdn_hash_table shelves; /* of struct pack_shelf, by bucket */
     struct spooled_queue all, dirty, open; /* open: the one with the oldest append first */
     uint32_t all_cnt, open_cnt, held_cnt;
     uint64_t room_ms; /* when a pack last left the spool, or was sealed to make room */
@@ -209,7 +208,7 @@ uint64_t pack_hash(const struct packs *p, const struct bucket_id *bucket, uint64
 struct pack *pack_find(const struct packs *p, const struct bucket_id *bucket, uint64_t id);
 /* pack_ref adds the pack if need be.  NULL: no memory. */
 struct pack *pack_ref(struct packs *p, const struct bucket_id *bucket, uint64_t id);
-void pack_unref(struct pack *pack);
+void pack_unref(struct packs *p, struct pack *pack);
 /* offset and crc count for PACK_FETCHED only. */
 void pack_path(const struct packs *p, const struct pack *pack, enum pack_file file, uint32_t offset, uint32_t crc, char path[PATH_MAX]);
 /* pack_run runs a job on a worker, or at once. */

@@ -231,7 +231,7 @@ static void demand_free(struct packs *p, struct pack_demand *d)
     demand_move(p, d, true);
     TAILQ_REMOVE(&p->admitted, d, of_queue);
     LIST_REMOVE(d, of_pack);
-    pack_unref(d->pack);
+    pack_unref(p, d->pack);
     p->demand_cnt--;
     free(d);
 }
@@ -449,7 +449,7 @@ bool packs_read_local(struct packs *p, const struct bucket_id *bucket, struct bu
     if (find_gap(pack, span.offset, to, &start, &end)) pack_cache_probe(p, pack);
     bool is_read = is_local(p, pack, span.offset, to) && !copy(p, pack, span.offset, to, out, NULL);
     if (is_read) end_demand(p, pack, span);
-    pack_unref(pack);
+    pack_unref(p, pack);
     return is_read;
 }
 
@@ -471,7 +471,7 @@ int packs_read_at(struct packs *p, const struct bucket_id *bucket, const struct 
     int rc = read_span(p, pack, span.offset, to, out, error);
     if (rc != DSDN_E_AGAIN) end_demand(p, pack, span);
     if (ahead && (!rc || rc == DSDN_E_AGAIN)) fetch_ahead(p, pack, to, min32((uint64_t)to + ahead, DSDN_CHUNK_MAX), true);
-    pack_unref(pack);
+    pack_unref(p, pack);
     return rc;
 }
 
@@ -486,7 +486,7 @@ void packs_prefetch_at(struct packs *p, const struct bucket_id *bucket, const st
     if (!pack) return;
     pack->place = *place;
     fetch_ahead(p, pack, span.offset, min32((uint64_t)span.offset + span.len, DSDN_CHUNK_MAX), false);
-    pack_unref(pack);
+    pack_unref(p, pack);
 }
 
 bool packs_size(struct packs *p, const struct bucket_id *bucket, uint64_t id, uint32_t *size)
@@ -497,7 +497,7 @@ bool packs_size(struct packs *p, const struct bucket_id *bucket, uint64_t id, ui
     if (pack) {
         pack_cache_probe(p, pack);
         *size = size_on_disk(pack);
-        pack_unref(pack);
+        pack_unref(p, pack);
     }
     return *size != 0;
 }

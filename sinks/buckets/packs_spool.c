@@ -26,20 +26,22 @@ struct spooled *spooled_find(const struct packs *p, const struct bucket_id *buck
 
 struct pack_shelf *spooled_shelf(const struct packs *p, const struct bucket_id *bucket)
 {
-    struct pack_shelf *shelf = p->shelves[bucket->head[31] % PACK_SHELF_CHAINS];
-    while (shelf && memcmp(&shelf->bucket, bucket, sizeof *bucket) != 0) shelf = shelf->next;
-    return shelf;
+    DSDN_HASH_TABLE_FIND(found, &p->shelves, bucket, sizeof *bucket) {
+        struct pack_shelf *shelf = found.item;
+        if (memcmp(&shelf->bucket, bucket, sizeof *bucket) == 0) return shelf;
+    }
+    return NULL;
 }
 
 static struct pack_shelf *shelf_add(struct packs *p, const struct bucket_id *bucket)
 {
-    struct pack_shelf *shelf = spooled_shelf(p, bucket), **chain = &p->shelves[bucket->head[31] % PACK_SHELF_CHAINS];
-    if (shelf || !(shelf = calloc(1, sizeof *shelf))) return shelf;
+    struct pack_shelf *shelf = spooled_shelf(p, bucket);
+    if (shelf || !dsdn_hash_table_reserve(&p->shelves, p->shelves.cnt + 1) || !(shelf = calloc(1, sizeof *shelf))) return shelf;
     shelf->bucket = *bucket;
     TAILQ_INIT(&shelf->all);
     TAILQ_INIT(&shelf->open);
-    shelf->next = *chain;
-    return *chain = shelf;
+    dsdn_hash_table_add(&p->shelves, bucket, sizeof *bucket, (uintptr_t)shelf);
+    return shelf;
 }
 
 static void count(struct packs_status *status, enum spooled_state state, int64_t bytes)
@@ -135,7 +137,7 @@ void spooled_free(struct packs *p, struct spooled *s)
     TAILQ_REMOVE(&p->all, s, of_all);
     TAILQ_REMOVE(&s->shelf->all, s, of_shelf);
     s->pack->spooled = NULL;
-    pack_unref(s->pack);
+    pack_unref(p, s->pack);
     free(s->hashes);
     free(s->trouble);
     free(s);
@@ -233,7 +235,7 @@ static struct spooled *begin_pack(struct packs *p, struct pack_shelf *shelf)
     struct pack *pack = pack_ref(p, &shelf->bucket, shelf->next_id++);
     if (!pack) return NULL;
     struct spooled *s = spooled_new(p, pack, 0);
-    pack_unref(pack);
+    pack_unref(p, pack);
     if (!s) return NULL;
     s->state = SPOOLED_OPEN;
     s->new_name = true;

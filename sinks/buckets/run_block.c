@@ -2,6 +2,7 @@
 #include "sinks/buckets/run_block.h"
 
 #include "log/hash.h"
+#include "log/hash_table.h"
 #include "sinks/buckets/bytes.h"
 #include "sinks/files/format.h"
 
@@ -17,7 +18,6 @@ struct cached {
     struct run_block block;
     uint8_t identity[IDENTITY_BYTES];
     size_t bytes;
-    LIST_ENTRY(cached) chain;
     TAILQ_ENTRY(cached) age;
     uint16_t items[]; /* and behind them the text */
 };
@@ -28,29 +28,21 @@ struct pool {
     size_t cnt, cnt_min, bytes, bytes_max;
 };
 
-LIST_HEAD(chain, cached);
-
 struct run_cache {
     struct pool small, large;
     ZSTD_DCtx *zstd;
-    uint8_t seed[crypto_shorthash_KEYBYTES];
+    struct dsdn_hash_table by_identity;
     uint8_t text[RUN_TEXT_MAX];
-    size_t chain_cnt;
-    struct chain chains[];
 };
 
 struct run_cache *run_cache_new(size_t bytes_max)
 {
-    size_t chain_cnt = 512;
-    while (chain_cnt < bytes_max / 2048 && chain_cnt < 1u << 20) chain_cnt *= 2;
-    struct run_cache *cache = calloc(1, sizeof *cache + chain_cnt * sizeof(struct chain));
+    struct run_cache *cache = calloc(1, sizeof *cache);
     if (!cache) return NULL;
-    cache->chain_cnt = chain_cnt;
     cache->small = (struct pool){.cnt_min = BUCKET_RUNS_MAX * RUN_LEVELS, .bytes_max = bytes_max - bytes_max / 4};
     cache->large = (struct pool){.cnt_min = 1, .bytes_max = bytes_max / 4};
     TAILQ_INIT(&cache->small.blocks);
     TAILQ_INIT(&cache->large.blocks);
-    randombytes_buf(cache->seed, sizeof cache->seed);
     cache->zstd = ZSTD_createDCtx();
     if (cache->zstd) return cache;
     free(cache);
@@ -62,11 +54,11 @@ void run_block_release(struct run_block *block)
     if (block && !--block->refs) free(block);
 }
 
-static void evict_oldest(struct pool *pool)
+static void evict_oldest(struct run_cache *cache, struct pool *pool)
 {
     struct cached *oldest = TAILQ_FIRST(&pool->blocks);
     TAILQ_REMOVE(&pool->blocks, oldest, age);
-    LIST_REMOVE(oldest, chain);
+    dsdn_hash_table_remove(&cache->by_identity, oldest->identity, IDENTITY_BYTES, (uintptr_t)oldest);
     pool->cnt--;
     pool->bytes -= oldest->bytes;
     sodium_memzero(oldest->identity, sizeof oldest->identity);
@@ -76,8 +68,9 @@ static void evict_oldest(struct pool *pool)
 void run_cache_free(struct run_cache *cache)
 {
     if (!cache) return;
-    while (cache->small.cnt) evict_oldest(&cache->small);
-    while (cache->large.cnt) evict_oldest(&cache->large);
+    while (cache->small.cnt) evict_oldest(cache, &cache->small);
+    while (cache->large.cnt) evict_oldest(cache, &cache->large);
+    dsdn_hash_table_free(&cache->by_identity);
     ZSTD_freeDCtx(cache->zstd);
     free(cache);
 }
@@ -191,29 +184,36 @@ static int load(const struct run_source *source, const struct bucket_run *run, c
     return rc;
 }
 
+static struct cached *find(const struct run_cache *cache, const uint8_t identity[IDENTITY_BYTES])
+{
+    DSDN_HASH_TABLE_FIND(found, &cache->by_identity, identity, IDENTITY_BYTES) {
+        struct cached *cached = found.item;
+        if (sodium_memcmp(cached->identity, identity, IDENTITY_BYTES) == 0) return cached;
+    }
+    return NULL;
+}
+
 int run_block_get(const struct run_source *source, const struct bucket_run *run, const struct run_link *link, bool ahead,
                   struct run_block **block, struct dsdn_error *error)
 {
     struct run_cache *cache = source->cache;
-    uint8_t identity[IDENTITY_BYTES] = {0}, *out = identity, hash[crypto_shorthash_BYTES];
+    uint8_t identity[IDENTITY_BYTES] = {0}, *out = identity;
     bytes_put_span(&out, link->span);
     bytes_put(&out, link->hash, 32);
     bytes_put_number(&out, run->enc, 1);
     if (run->enc) bytes_put(&out, run->key, 32);
-    crypto_shorthash(hash, identity, sizeof identity, cache->seed);
-    struct chain *chain = &cache->chains[dsdn_load64(hash) & (cache->chain_cnt - 1)];
     struct pool *pool = run_is_large(link->span) ? &cache->large : &cache->small;
 
-    struct cached *cached = LIST_FIRST(chain);
-    while (cached && sodium_memcmp(cached->identity, identity, sizeof identity)) cached = LIST_NEXT(cached, chain);
+    struct cached *cached = find(cache, identity);
     if (cached) {
         TAILQ_REMOVE(&pool->blocks, cached, age);
     } else {
         int rc = load(source, run, link, ahead, &cached, error);
         if (rc) return rc;
-        while (pool->cnt >= pool->cnt_min && pool->bytes + cached->bytes > pool->bytes_max) evict_oldest(pool);
+        if (!dsdn_hash_table_reserve(&cache->by_identity, cache->by_identity.cnt + 1)) return free(cached), no_memory(error);
+        while (pool->cnt >= pool->cnt_min && pool->bytes + cached->bytes > pool->bytes_max) evict_oldest(cache, pool);
         memcpy(cached->identity, identity, sizeof identity);
-        LIST_INSERT_HEAD(chain, cached, chain);
+        dsdn_hash_table_add(&cache->by_identity, identity, sizeof identity, (uintptr_t)cached);
         pool->cnt++;
         pool->bytes += cached->bytes;
     }

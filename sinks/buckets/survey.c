@@ -60,50 +60,22 @@ struct shared_span *survey_shared(const struct bucket_survey *v, struct bucket_s
     return v->shared_cnt ? bsearch(&span, v->shared, v->shared_cnt, sizeof *v->shared, compare_shared) : NULL;
 }
 
-/* The low bit of a slot says that the span is in `shared`. */
-static uint64_t *slot_of(uint64_t *slots, size_t cap, uint64_t hash)
-{
-    size_t at = (size_t)(hash >> 2) & (cap - 1);
-    while (slots[at] && (slots[at] | 1) != (hash | 1)) at = (at + 1) & (cap - 1);
-    return &slots[at];
-}
-
-static bool grow_seen(struct bucket_survey *v)
-{
-    size_t cap = v->seen_cap ? 2 * v->seen_cap : 256;
-    uint64_t *slots = calloc(cap, sizeof *slots);
-    if (!slots) return false;
-    for (size_t i = 0; i < v->seen_cap; i++)
-        if (v->seen[i]) *slot_of(slots, cap, v->seen[i]) = v->seen[i];
-    free(v->seen);
-    v->seen = slots;
-    v->seen_cap = cap;
-    return true;
-}
-
-static uint64_t mix(uint64_t x)
-{
-    x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-    x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-    return x ^ x >> 31;
-}
-
-/* Two spans with the same hash only make a pack look emptier than it is: nothing is deleted for that. */
+/* An entry of `seen` has only a digest of its span, whose low bit says that the span is in `shared`.  Two spans that agree in
+ * digest and hash only make a pack look emptier than it is: nothing is deleted for that. */
 static bool is_first_use(struct bucket_survey *v, struct bucket_span span)
 {
-    if (v->seen_cnt >= v->seen_cap / 4 * 3 && !grow_seen(v)) return v->no_memory = true;
-    uint64_t hash = mix(mix(span.pack ^ v->bucket->space->origins[0]) ^ ((uint64_t)span.offset << 32 | span.len));
-    hash = (hash | 2) & ~UINT64_C(1);
-    uint64_t *slot = slot_of(v->seen, v->seen_cap, hash);
-    if (!*slot) {
-        *slot = hash;
-        v->seen_cnt++;
-        return true;
+    static_assert(sizeof span == 16, "a span has no padding");
+    const uintptr_t digest = (span.pack + ((uint64_t)span.offset << 32)) << 1;
+    DSDN_HASH_TABLE_FIND(found, &v->seen, &span, sizeof span) {
+        if (found.value == (digest | 1)) return false;
+        if (found.value != digest) continue;
+        if (!ARRAY_ADD(v->shared, v->shared_cnt, v->shared_cap, (struct shared_span){.span = span})) return v->no_memory = true;
+        dsdn_hash_table_set(&v->seen, &found, digest | 1);
+        return false;
     }
-    if (*slot & 1) return false;
-    if (!ARRAY_ADD(v->shared, v->shared_cnt, v->shared_cap, (struct shared_span){.span = span})) return v->no_memory = true;
-    *slot |= 1;
-    return false;
+    if (!dsdn_hash_table_reserve(&v->seen, v->seen.cnt + 1)) return v->no_memory = true;
+    dsdn_hash_table_add(&v->seen, &span, sizeof span, digest);
+    return true;
 }
 
 /* ---- one commit ---- */
@@ -293,7 +265,7 @@ void bucket_survey_free(struct bucket_survey *v)
     survey_strays_free(v);
     free(v->undo);
     free(v->missing.ids);
-    free(v->seen);
+    dsdn_hash_table_free(&v->seen);
     free(v->shared);
     explicit_bzero(v, sizeof *v);
     free(v);
@@ -323,8 +295,7 @@ static int mark_commit(struct bucket_survey *v, size_t *work, struct dsdn_error 
         return DSDN_OK;
     }
     if (rc || v->next) return rc;
-    free(v->seen);
-    v->seen = NULL;
+    dsdn_hash_table_free(&v->seen);
     if (v->shared_cnt) qsort(v->shared, v->shared_cnt, sizeof *v->shared, compare_shared);
     return DSDN_OK;
 }

@@ -9,6 +9,7 @@
 #ifndef DSDN_SINKS_BUCKETS_UPKEEP_PRIVATE_H
 #define DSDN_SINKS_BUCKETS_UPKEEP_PRIVATE_H
 
+#include "log/hash_table.h"
 #include "sinks/buckets/history.h"
 #include "sinks/buckets/merge_private.h"
 #include "sinks/buckets/upkeep.h"
@@ -128,8 +129,7 @@ struct bucket_survey {
     uint8_t root[32], target[32]; /* the head up to which all is marked, and the one that survey_catch_up is working on */
     uint64_t generation, target_generation;
 
-    uint64_t *seen; /* a hash set of the head's spans */
-    size_t seen_cnt, seen_cap;
+    struct dsdn_hash_table seen; /* the head's spans */
     struct shared_span *shared; /* sorted at the end */
     size_t shared_cnt, shared_cap;
     uint64_t objects, object_bytes, versions, version_bytes, upload_entries;

@@ -261,26 +261,31 @@ static uint64_t life_of(const struct dsdn_chunks *s, const struct stage *stage)
     return dsdn_size_is_large(stage->size) && s->wanted_bytes ? CRAMPED_STAGED_MS : DSDN_CHUNKS_STAGED_MS;
 }
 
+static bool has_expired(const struct dsdn_chunks *s, const struct stage *stage, uint64_t time_ms)
+{
+    return !stage->busy && !stage->refs && stage->since_ms <= time_ms &&
+           time_ms - stage->since_ms >= life_of(s, stage);
+}
+
+/* Other threads may change the table while it is unlocked.  A stage that is missed then expires at the next call. */
 static int expire_staged(struct dsdn_chunks *s, uint64_t time_ms, struct dsdn_chunks_expired *expired,
                          struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    for (uint32_t i = 0; !rc && i < STAGE_BUCKETS; i++)
-        for (;;) {
-            uint8_t chunk[32];
-            pthread_mutex_lock(&s->lock);
-            const struct stage *old = s->stages[i];
-            while (old && (old->busy || old->refs || old->since_ms > time_ms ||
-                           time_ms - old->since_ms < life_of(s, old)))
-                old = old->next;
-            if (old) {
-                memcpy(chunk, old->chunk, 32);
-                expired->staged_cnt++;
-                expired->staged_bytes += old->size;
-            }
-            pthread_mutex_unlock(&s->lock);
-            if (!old || (rc = dsdn_chunks_abandon(s, chunk, error))) break;
-        }
+    pthread_mutex_lock(&s->lock);
+    DSDN_HASH_TABLE_EACH(at, &s->stages) {
+        const struct stage *stage = at.item;
+        uint8_t chunk[32];
+        if (!has_expired(s, stage, time_ms)) continue;
+        memcpy(chunk, stage->chunk, 32);
+        expired->staged_cnt++;
+        expired->staged_bytes += stage->size;
+        pthread_mutex_unlock(&s->lock);
+        rc = dsdn_chunks_abandon(s, chunk, error);
+        pthread_mutex_lock(&s->lock);
+        if (rc) break;
+    }
+    pthread_mutex_unlock(&s->lock);
     return rc;
 }
 

@@ -6,6 +6,7 @@
 #ifndef DSDN_SINKS_CHUNKS_PRIVATE_H
 #define DSDN_SINKS_CHUNKS_PRIVATE_H
 
+#include "log/hash_table.h"
 #include "sinks/chunks/chunks.h"
 #include "sinks/chunks/kept.h"
 
@@ -16,13 +17,11 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define STAGE_BUCKETS 4096u
 #define FANOUT        256u
 #define RECENT_CHUNKS 1024u
 
 /* A chunk that is coming in.  Its table, and all fields that are not constant, are guarded by `lock`. */
 struct stage {
-    struct stage *next;
     uint8_t chunk[32], leaf_root[32];
     uint32_t size, leaf_cnt;
     uint64_t since_ms;
@@ -93,7 +92,7 @@ struct dsdn_chunks {
 
     pthread_mutex_t lock;
     pthread_cond_t idle; /* a stage is not busy any more, or has lost its last reference */
-    struct stage *stages[STAGE_BUCKETS];
+    struct dsdn_hash_table stages; /* by chunk */
     uint64_t staged_cnt, staged_bytes;
     uint64_t promised_bytes; /* of stages whose room the disk does not count yet */
     uint64_t quota_bytes, reserve_bytes;

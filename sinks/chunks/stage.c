@@ -12,16 +12,13 @@ static const uint8_t map_magic[8] = {'D', 'S', 'D', 'N', 'M', 'A', 'P', '1'};
 
 /* ---- the table ---- */
 
-static struct stage **bucket(struct dsdn_chunks *s, const uint8_t chunk[32])
-{
-    return &s->stages[dsdn_load32(chunk) % STAGE_BUCKETS];
-}
-
 struct stage *dsdn_stage_find(struct dsdn_chunks *s, const uint8_t chunk[32])
 {
-    struct stage *stage = *bucket(s, chunk);
-    while (stage && !dsdn_equal32(stage->chunk, chunk)) stage = stage->next;
-    return stage;
+    DSDN_HASH_TABLE_FIND(found, &s->stages, chunk, 32) {
+        struct stage *stage = found.item;
+        if (dsdn_equal32(stage->chunk, chunk)) return stage;
+    }
+    return NULL;
 }
 
 struct stage *dsdn_stage_wait(struct dsdn_chunks *s, const uint8_t chunk[32])
@@ -46,13 +43,12 @@ struct stage *dsdn_stage_add(struct dsdn_chunks *s, const uint8_t chunk[32], uin
 {
     struct stage *stage = calloc(1, sizeof *stage);
     uint8_t *leaves = calloc(leaf_count(size) + dsdn_sections(size) * DSDN_SECTION_PATH, 32);
-    if (!stage || !leaves) {
+    if (!stage || !leaves || !dsdn_hash_table_reserve(&s->stages, s->stages.cnt + 1)) {
         free(stage);
         free(leaves);
         return NULL;
     }
-    *stage = (struct stage){.next = *bucket(s, chunk),
-                            .size = size,
+    *stage = (struct stage){.size = size,
                             .leaf_cnt = leaf_count(size),
                             .since_ms = time_ms,
                             .busy = true,
@@ -69,7 +65,7 @@ struct stage *dsdn_stage_add(struct dsdn_chunks *s, const uint8_t chunk[32], uin
         memcpy(stage->leaves, leaf_root, 32);
         stage->known[0] = true;
     }
-    *bucket(s, chunk) = stage;
+    dsdn_hash_table_add(&s->stages, chunk, 32, (uintptr_t)stage);
     s->staged_cnt++;
     s->staged_bytes += stage->room;
     s->promised_bytes += stage->promised;
@@ -114,9 +110,7 @@ void dsdn_stage_release(struct dsdn_chunks *s, struct stage *stage, bool remove)
 {
     stage->busy = false;
     if (remove) {
-        struct stage **at = bucket(s, stage->chunk);
-        while (*at != stage) at = &(*at)->next;
-        *at = stage->next;
+        dsdn_hash_table_remove(&s->stages, stage->chunk, 32, (uintptr_t)stage);
         allocated(s, stage);
         s->staged_cnt--;
         s->staged_bytes -= stage->room;

@@ -419,14 +419,13 @@ void dsdn_chunks_close(struct dsdn_chunks *s)
 {
     if (!s) return;
     dsdn_kept_close(s->kept);
-    for (size_t i = 0; i < STAGE_BUCKETS; i++)
-        while (s->stages[i]) {
-            struct stage *stage = s->stages[i];
-            s->stages[i] = stage->next;
-            free(stage->leaves);
-            free(stage->links);
-            free(stage);
-        }
+    DSDN_HASH_TABLE_EACH(at, &s->stages) {
+        struct stage *stage = at.item;
+        free(stage->leaves);
+        free(stage->links);
+        free(stage);
+    }
+    dsdn_hash_table_free(&s->stages);
     if (s->unseen == FANOUT && !memchr(s->unreadable, true, sizeof s->unreadable)) mark(s, "closed", NULL);
     if (s->lock_fd >= 0) s->io->close(s->io->self, s->lock_fd);
     pthread_cond_destroy(&s->idle);

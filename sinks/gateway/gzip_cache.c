@@ -1,17 +1,19 @@
 #include "sinks/gateway/gzip_cache.h"
 
+#include "log/hash_table.h"
+
 #include <isa-l/igzip_lib.h>
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { CHAINS = 16384, LEVEL = 2 };
+enum { LEVEL = 2 };
 
 struct gzip_cache {
     size_t memory, memory_max;
     uint64_t seed;
     uint64_t second, admitted; /* bytes in that second */
     TAILQ_HEAD(, gzip_file) by_use;
-    LIST_HEAD(, gzip_file) chains[CHAINS];
+    struct dsdn_hash_table by_key;
     struct isal_zstream stream;
     uint8_t workspace[ISAL_DEF_LVL2_DEFAULT];
 };
@@ -37,7 +39,7 @@ static void shrink(struct gzip_cache *cache, size_t memory)
          file = next) {
         next = TAILQ_NEXT(file, by_use);
         TAILQ_REMOVE(&cache->by_use, file, by_use);
-        LIST_REMOVE(file, by_key);
+        dsdn_hash_table_remove(&cache->by_key, file->key, 32, (uintptr_t)file);
         cache->memory -= sizeof *file + file->len;
         gzip_file_release(file);
     }
@@ -45,7 +47,9 @@ static void shrink(struct gzip_cache *cache, size_t memory)
 
 void gzip_cache_free(struct gzip_cache *cache)
 {
-    if (cache) shrink(cache, 0);
+    if (!cache) return;
+    shrink(cache, 0);
+    dsdn_hash_table_free(&cache->by_key);
     free(cache);
 }
 
@@ -75,13 +79,15 @@ bool gzip_cache_admit(struct gzip_cache *cache, uint64_t size, uint64_t now_ms)
 
 struct gzip_file *gzip_cache_find(struct gzip_cache *cache, const uint8_t key[32])
 {
-    struct gzip_file *file = LIST_FIRST(&cache->chains[dsdn_load64(key) % CHAINS]);
-    while (file && !dsdn_equal32(file->key, key)) file = LIST_NEXT(file, by_key);
-    if (!file) return NULL;
-    TAILQ_REMOVE(&cache->by_use, file, by_use);
-    TAILQ_INSERT_TAIL(&cache->by_use, file, by_use);
-    file->references++;
-    return file;
+    DSDN_HASH_TABLE_FIND(found, &cache->by_key, key, 32) {
+        struct gzip_file *file = found.item;
+        if (!dsdn_equal32(file->key, key)) continue;
+        TAILQ_REMOVE(&cache->by_use, file, by_use);
+        TAILQ_INSERT_TAIL(&cache->by_use, file, by_use);
+        file->references++;
+        return file;
+    }
+    return NULL;
 }
 
 /* Returns the length, or 0 unless it is less than that of the input. */
@@ -103,7 +109,7 @@ static size_t compress(struct gzip_cache *cache, struct dsdn_view plain, uint8_t
 struct gzip_file *gzip_cache_add(struct gzip_cache *cache, const uint8_t key[32], struct dsdn_view plain)
 {
     struct gzip_file *file = gzip_cache_find(cache, key); /* another request may have been faster */
-    if (file) return file;
+    if (file || !dsdn_hash_table_reserve(&cache->by_key, cache->by_key.cnt + 1)) return file;
     struct gzip_file *roomy = malloc(sizeof *roomy + plain.len);
     if (!roomy) return NULL;
     size_t len = compress(cache, plain, roomy->bytes);
@@ -117,6 +123,6 @@ struct gzip_file *gzip_cache_add(struct gzip_cache *cache, const uint8_t key[32]
     cache->memory += sizeof *file + len;
     shrink(cache, cache->memory_max);
     TAILQ_INSERT_TAIL(&cache->by_use, file, by_use);
-    LIST_INSERT_HEAD(&cache->chains[dsdn_load64(key) % CHAINS], file, by_key);
+    dsdn_hash_table_add(&cache->by_key, key, 32, (uintptr_t)file);
     return file;
 }

@@ -10,7 +10,6 @@ enum { GZIP_FILE_MIN = 256, GZIP_FILE_MAX = 8 << 20, GZIP_BYTES_PER_SECOND = 16 
 
 struct gzip_file {
     TAILQ_ENTRY(gzip_file) by_use;
-    LIST_ENTRY(gzip_file) by_key;
     uint8_t key[32];
     uint32_t references;
     size_t len; /* 0: compression does not make the file smaller */

@@ -8,8 +8,7 @@
 #include <stdlib.h>
 #include <sys/random.h>
 
-#define SLOTS_START 256u
-#define SWEEP       64u /* author slots that each walk looks through */
+#define SWEEP 128u /* slots of authors that each walk looks through */
 
 static int no_memory(struct dsdn_error *error)
 {
@@ -21,10 +20,6 @@ int pool_entries_init(struct pool_entries *p, struct dsdn_error *error)
     *p = (struct pool_entries){.arrivals = UINT64_MAX / 2}; /* leaves room for backdating */
     if (getrandom(&p->seed, sizeof p->seed, 0) != (ssize_t)sizeof p->seed)
         return dsdn_fail_errno(error, errno, "cannot get random bytes for the pool");
-    p->slots = calloc(SLOTS_START, sizeof(struct pool_entry *));
-    p->author_slots = calloc(SLOTS_START, sizeof(struct pool_author *));
-    if (!p->slots || !p->author_slots) return no_memory(error);
-    p->slot_cnt = p->author_slot_cnt = SLOTS_START;
     return DSDN_OK;
 }
 
@@ -36,109 +31,55 @@ void pool_entries_free(struct pool_entries *p)
             next = entry->next;
             free(entry);
         }
-    for (uint32_t i = 0; i < p->author_slot_cnt; i++)
-        for (struct pool_author *author = p->author_slots[i], *next; author; author = next) {
-            next = author->hash_next;
-            free(author);
-        }
-    free(p->slots);
-    free(p->author_slots);
+    DSDN_HASH_TABLE_EACH(at, &p->authors) free(at.item);
+    dsdn_hash_table_free(&p->authors);
+    dsdn_hash_table_free(&p->by_nonce);
     free(p->picked);
     *p = (struct pool_entries){0};
 }
 
 /* ---- finding ---- */
 
-/* Keys are chosen by strangers, though not freely (a signature must verify under them): a seeded mix over all
- * four words keeps chains short. */
-static uint64_t mix(uint64_t x)
-{
-    x ^= x >> 32;
-    x *= 0xd6e8feb86659fd93;
-    x ^= x >> 32;
-    x *= 0xd6e8feb86659fd93;
-    return x ^ x >> 32;
-}
+/* The key of `by_nonce`. */
+struct use {
+    uint8_t author[32];
+    uint64_t nonce;
+};
 
-static uint64_t hash_of(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce)
+static struct use use_of(const uint8_t author[32], uint64_t nonce)
 {
-    uint64_t h = mix(p->seed ^ nonce);
-    for (int i = 0; i < 32; i += 8) h = mix(h ^ dsdn_load64(author + i)) + p->seed;
-    return h;
-}
-
-static struct pool_entry **slot_of(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce)
-{
-    return &p->slots[hash_of(p, author, nonce) & (p->slot_cnt - 1)];
-}
-
-static struct pool_author **author_slot_of(const struct pool_entries *p, const uint8_t author[32])
-{
-    return &p->author_slots[hash_of(p, author, 0) & (p->author_slot_cnt - 1)];
+    struct use use = {.nonce = nonce};
+    memcpy(use.author, author, 32);
+    return use;
 }
 
 struct pool_entry *pool_entries_find(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce)
 {
-    struct pool_entry *entry = *slot_of(p, author, nonce);
-    while (entry && (entry->vacated || entry->nonce != nonce || !dsdn_equal32(entry->author->key, author)))
-        entry = entry->hash_next;
-    return entry;
+    const struct use use = use_of(author, nonce);
+    DSDN_HASH_TABLE_FIND(found, &p->by_nonce, &use, sizeof use) {
+        struct pool_entry *entry = found.item;
+        if (!entry->vacated && entry->nonce == nonce && dsdn_equal32(entry->author->key, author)) return entry;
+    }
+    return NULL;
 }
 
 struct pool_entry *pool_entries_find_id(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce, const uint8_t id[32])
 {
-    struct pool_entry *entry = *slot_of(p, author, nonce);
-    while (entry && !dsdn_equal32(entry->id, id)) entry = entry->hash_next;
-    return entry;
+    const struct use use = use_of(author, nonce);
+    DSDN_HASH_TABLE_FIND(found, &p->by_nonce, &use, sizeof use) {
+        struct pool_entry *entry = found.item;
+        if (dsdn_equal32(entry->id, id)) return entry;
+    }
+    return NULL;
 }
 
 struct pool_author *pool_entries_author(const struct pool_entries *p, const uint8_t author[32])
 {
-    struct pool_author *a = *author_slot_of(p, author);
-    while (a && !dsdn_equal32(a->key, author)) a = a->hash_next;
-    return a;
-}
-
-static int grow_slots(struct pool_entries *p, struct dsdn_error *error)
-{
-    uint32_t cnt = p->waiting.cnt + p->taken.cnt;
-    if (!ARRAY_ROOM(p->picked, cnt, p->picked_cap)) return no_memory(error);
-    if (cnt < p->slot_cnt) return DSDN_OK;
-    struct pool_entry **old = p->slots;
-    uint32_t old_cnt = p->slot_cnt;
-    struct pool_entry **slots = calloc((size_t)old_cnt * 2, sizeof(struct pool_entry *));
-    if (!slots) return no_memory(error);
-    p->slots = slots;
-    p->slot_cnt = old_cnt * 2;
-    for (uint32_t i = 0; i < old_cnt; i++)
-        for (struct pool_entry *entry = old[i], *next; entry; entry = next) {
-            struct pool_entry **slot = slot_of(p, entry->author->key, entry->nonce);
-            next = entry->hash_next;
-            entry->hash_next = *slot;
-            *slot = entry;
-        }
-    free(old);
-    return DSDN_OK;
-}
-
-static int grow_authors(struct pool_entries *p, struct dsdn_error *error)
-{
-    if (p->author_cnt < p->author_slot_cnt) return DSDN_OK;
-    struct pool_author **old = p->author_slots;
-    uint32_t old_cnt = p->author_slot_cnt;
-    struct pool_author **slots = calloc((size_t)old_cnt * 2, sizeof(struct pool_author *));
-    if (!slots) return no_memory(error);
-    p->author_slots = slots;
-    p->author_slot_cnt = old_cnt * 2;
-    for (uint32_t i = 0; i < old_cnt; i++)
-        for (struct pool_author *a = old[i], *next; a; a = next) {
-            struct pool_author **slot = author_slot_of(p, a->key);
-            next = a->hash_next;
-            a->hash_next = *slot;
-            *slot = a;
-        }
-    free(old);
-    return DSDN_OK;
+    DSDN_HASH_TABLE_FIND(found, &p->authors, author, 32) {
+        struct pool_author *a = found.item;
+        if (dsdn_equal32(a->key, author)) return a;
+    }
+    return NULL;
 }
 
 /* ---- lists ---- */
@@ -261,32 +202,34 @@ void pool_entries_rank(struct pool_entries *p, struct pool_entry *entry, struct 
 static void author_release(struct pool_entries *p, struct pool_author *author)
 {
     if (author->cnt || author->debt_ms > p->time_ms || author->volume_us / 1000 > p->time_ms) return;
-    struct pool_author **at = author_slot_of(p, author->key);
-    while (*at != author) at = &(*at)->hash_next;
-    *at = author->hash_next;
-    p->author_cnt--;
+    dsdn_hash_table_remove(&p->authors, author->key, 32, (uintptr_t)author);
     free(author);
 }
 
 static struct pool_author *author_for(struct pool_entries *p, const uint8_t key[32], struct dsdn_error *error)
 {
     struct pool_author *author = pool_entries_author(p, key);
-    if (author || grow_authors(p, error)) return author;
-    author = calloc(1, sizeof *author);
-    if (!author) return no_memory(error), NULL;
-    struct pool_author **slot = author_slot_of(p, key);
+    if (author) return author;
+    if (!dsdn_hash_table_reserve(&p->authors, p->authors.cnt + 1) || !(author = calloc(1, sizeof *author))) return no_memory(error), NULL;
     memcpy(author->key, key, 32);
-    author->hash_next = *slot;
-    *slot = author;
-    p->author_cnt++;
+    dsdn_hash_table_add(&p->authors, key, 32, (uintptr_t)author);
     return author;
+}
+
+static uint64_t mix(uint64_t x)
+{
+    x ^= x >> 32;
+    x *= 0xd6e8feb86659fd93;
+    x ^= x >> 32;
+    x *= 0xd6e8feb86659fd93;
+    return x ^ x >> 32;
 }
 
 int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, const uint8_t id[32],
                      const uint8_t *bytes, uint32_t len, const struct pool_entry *judged, struct dsdn_error *error)
 {
-    int rc = grow_slots(p, error);
-    if (rc) return rc;
+    const uint32_t cnt = p->by_nonce.cnt;
+    if (!ARRAY_ROOM(p->picked, cnt, p->picked_cap) || !dsdn_hash_table_reserve(&p->by_nonce, cnt + 1)) return no_memory(error);
     struct pool_entry *entry = malloc(sizeof *entry + len);
     if (!entry) return no_memory(error);
     struct pool_author *author = author_for(p, bundle->author, error);
@@ -310,9 +253,8 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
     entry->by_nonce.priority = entry->by_rank.priority = entry->by_cheapness.priority = entry->by_expiry.priority = priority;
     memcpy(entry->id, id, 32);
     memcpy(entry->bytes, bytes, len);
-    struct pool_entry **slot = slot_of(p, bundle->author, bundle->nonce);
-    entry->hash_next = *slot;
-    *slot = entry;
+    const struct use use = use_of(bundle->author, bundle->nonce);
+    dsdn_hash_table_add(&p->by_nonce, &use, sizeof use, (uintptr_t)entry);
     if (!author->cnt++ || bundle->nonce > author->nonce_max) author->nonce_max = bundle->nonce;
     author->bytes += len;
     list_insert(&p->waiting, entry, NULL);
@@ -347,9 +289,8 @@ static void unpublish(struct pool_entries *p, struct pool_entry *entry)
 void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry)
 {
     struct pool_author *author = entry->author;
-    struct pool_entry **at = slot_of(p, author->key, entry->nonce);
-    while (*at != entry) at = &(*at)->hash_next;
-    *at = entry->hash_next;
+    const struct use use = use_of(author->key, entry->nonce);
+    dsdn_hash_table_remove(&p->by_nonce, &use, sizeof use, (uintptr_t)entry);
     if (!entry->taken) author_remove(p, entry);
     list_remove(entry->taken ? &p->taken : &p->waiting, entry);
     unpublish(p, entry);
@@ -366,12 +307,8 @@ void pool_entries_begin(struct pool_entries *p, uint64_t time_ms)
     p->turns++;
     p->picked_cnt = p->spent_cnt = 0;
     p->time_ms = time_ms;
-    for (uint32_t i = 0; i < SWEEP; i++)
-        for (struct pool_author *author = p->author_slots[p->swept++ & (p->author_slot_cnt - 1)], *next;
-             author; author = next) {
-            next = author->hash_next;
-            author_release(p, author);
-        }
+    if (p->swept.place >= p->authors.cap) p->swept = (struct dsdn_hash_cursor){0};
+    for (const uint32_t end = p->swept.place + SWEEP; dsdn_hash_table_walk(&p->authors, &p->swept, end);) author_release(p, p->swept.item);
 }
 
 struct pool_entry *pool_entries_turn(struct pool_entries *p, struct pool_entry **at)

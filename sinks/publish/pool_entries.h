@@ -2,6 +2,7 @@
 #ifndef DSDN_SINKS_PUBLISH_POOL_ENTRIES_H
 #define DSDN_SINKS_PUBLISH_POOL_ENTRIES_H
 
+#include "log/hash_table.h"
 #include "roles/gas/queries.h"
 #include "sinks/publish/pool_tree.h"
 
@@ -18,7 +19,6 @@ struct pool_rank {
 struct pool_entry {
     struct pool_entry *previous, *next; /* in its list */
     struct pool_entry *lower, *higher;  /* waiting ones of its author, by nonce */
-    struct pool_entry *hash_next;
     struct pool_author *author;
     uint64_t nonce, valid_until;
     uint64_t taken;   /* the nonce is used in the state with so many batches applied; 0: it waits */
@@ -52,7 +52,6 @@ struct pool_amount {
 enum pool_lane { POOL_LANE_PRIORITY, POOL_LANE_KNOWN, POOL_LANE_NEW, POOL_LANE_CNT };
 
 struct pool_author {
-    struct pool_author *hash_next;
     struct pool_entry *lowest, *highest; /* of the waiting ones */
     struct pool_entry *turn;             /* the one to serve next, during a fill ... */
     uint64_t turn_number;                /* ... of this number */
@@ -97,16 +96,15 @@ struct pool_entries {
     bool has_tails;
     bool publishes_unpaid; /* see pool_entries_publish */
     struct pool_node *expiry[2]; /* by_expiry: with valid_until, without */
-    struct pool_entry **slots;
-    struct pool_author **author_slots;
-    uint32_t slot_cnt, author_slot_cnt, author_cnt; /* slots: powers of two */
+    struct dsdn_hash_table by_nonce; /* all entries, by author and nonce */
+    struct dsdn_hash_table authors;
     struct pool_entry *
         *picked; /* room for all entries: picked ones from the front, spent ones from the back */
     uint32_t picked_cnt, spent_cnt, picked_cap;
     uint64_t arrivals, turns;
     uint64_t time_ms; /* of the last begin */
-    uint32_t swept;   /* author slots up to here were looked through for forgotten ones */
-    uint64_t seed; /* of the hashes, random */
+    struct dsdn_hash_cursor swept; /* the authors up to here were looked through for forgotten ones */
+    uint64_t seed; /* of the priorities in the trees, random */
 };
 
 int pool_entries_init(struct pool_entries *p, struct dsdn_error *error);

@@ -184,7 +184,7 @@ static int enter_authors(struct dsdn_pool *pool, const struct dsdn_state *s, str
     const struct pool_entries *entries = &pool->entries;
     int rc = dsdn_buffer_reserve(&sh->candidates, entries->waiting.cnt * sizeof(struct pool_entry *), error);
     for (int lane = 0; !rc && lane < POOL_LANE_CNT; lane++)
-        rc = dsdn_buffer_reserve(&sh->heaps[lane], entries->author_cnt * sizeof(struct pool_claim), error);
+        rc = dsdn_buffer_reserve(&sh->heaps[lane], entries->authors.cnt * sizeof(struct pool_claim), error);
     if (rc) return rc;
     begin_round(sh);
     memset(sh->active, 0, sizeof sh->active);

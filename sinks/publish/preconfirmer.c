@@ -1,14 +1,11 @@
 #include "sinks/publish/preconfirmer.h"
 
-#include <assert.h>
-#include <errno.h>
-#include <stdlib.h>
-#include <sys/random.h>
+#include "log/hash_table.h"
 
-enum { SLOT_BITS = 16 }; /* the batches in flight have at most a few transactions for each slot */
+#include <assert.h>
+#include <stdlib.h>
 
 struct member {
-    struct member *hash_next;
     struct group *group;
     struct dsdn_preconfirmation_entry entry;
     uint32_t path_len;
@@ -36,8 +33,7 @@ struct dsdn_preconfirmer {
     size_t released_cnt, sure_cnt;
     struct dsdn_preconfirmation_group signing;
     struct dsdn_preconfirmer_stats stats;
-    uint64_t multiplier; /* odd and secret, since strangers can choose the first bytes of an ID */
-    struct member *slots[1 << SLOT_BITS];
+    struct dsdn_hash_table members; /* by transaction */
 };
 
 static struct group **groups_of(const struct dsdn_preconfirmer *pc)
@@ -50,11 +46,6 @@ static size_t count_of(const struct dsdn_preconfirmer *pc)
     return pc->groups.len / sizeof(struct group *);
 }
 
-static size_t slot_of(const struct dsdn_preconfirmer *pc, const uint8_t id[32])
-{
-    return (size_t)(dsdn_load64(id) * pc->multiplier >> (64 - SLOT_BITS));
-}
-
 static uint64_t by_height_of(const struct group *g)
 {
     return g->header.origin.height + g->origin_lag_max;
@@ -63,14 +54,9 @@ static uint64_t by_height_of(const struct group *g)
 int dsdn_preconfirmer_new(const struct dsdn_sign_key *key, struct dsdn_preconfirmer **out,
                           struct dsdn_error *error)
 {
-    uint64_t random;
-    *out = NULL;
-    if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random)
-        return dsdn_fail_errno(error, errno, "cannot get random bytes for preconfirmations");
     struct dsdn_preconfirmer *pc = *out = calloc(1, sizeof *pc);
     if (!pc) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for preconfirmations");
     pc->key = key;
-    pc->multiplier = random | 1;
     return DSDN_OK;
 }
 
@@ -78,11 +64,8 @@ int dsdn_preconfirmer_new(const struct dsdn_sign_key *key, struct dsdn_preconfir
 
 static void free_group(struct dsdn_preconfirmer *pc, struct group *g)
 {
-    for (struct member *m = g->members; m < g->members + g->cnt; m++) {
-        struct member **at = &pc->slots[slot_of(pc, m->entry.transaction)];
-        while (*at != m) at = &(*at)->hash_next;
-        *at = m->hash_next;
-    }
+    for (struct member *m = g->members; m < g->members + g->cnt; m++)
+        dsdn_hash_table_remove(&pc->members, m->entry.transaction, 32, (uintptr_t)m);
     if (g->is_open) pc->stats.open -= g->cnt;
     free(g->paths);
     free(g);
@@ -106,6 +89,7 @@ void dsdn_preconfirmer_free(struct dsdn_preconfirmer *pc)
     if (!pc) return;
     cut(pc, 0);
     dsdn_buffer_free(&pc->groups);
+    dsdn_hash_table_free(&pc->members);
     dsdn_preconfirmation_group_free(&pc->signing);
     free(pc);
 }
@@ -195,16 +179,14 @@ int dsdn_preconfirmer_add(struct dsdn_preconfirmer *pc, const struct dsdn_group_
     }
     cut(pc, pc->sure_cnt); /* the publisher has gone another way */
     struct group *g = new_group(run);
-    if (!g || dsdn_buffer_add(&pc->groups, (const uint8_t *)&g, sizeof(struct group *), NULL)) {
+    if (!g || !dsdn_hash_table_reserve(&pc->members, (size_t)pc->members.cnt + run->cnt) ||
+        dsdn_buffer_add(&pc->groups, (const uint8_t *)&g, sizeof(struct group *), NULL)) {
         free(g);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u preconfirmations", run->cnt);
     }
     pc->sure_cnt++;
-    for (struct member *m = g->members; m < g->members + g->cnt; m++) {
-        struct member **slot = &pc->slots[slot_of(pc, m->entry.transaction)];
-        m->hash_next = *slot;
-        *slot = m;
-    }
+    for (struct member *m = g->members; m < g->members + g->cnt; m++)
+        dsdn_hash_table_add(&pc->members, m->entry.transaction, 32, (uintptr_t)m);
     if (run->is_resumed) count_as_open(pc, g);
     return DSDN_OK;
 }
@@ -255,9 +237,12 @@ int dsdn_preconfirmer_release(struct dsdn_preconfirmer *pc, uint64_t record, boo
 
 static const struct member *find(const struct dsdn_preconfirmer *pc, const uint8_t id[32])
 {
-    const struct member *m = pc->slots[slot_of(pc, id)];
-    while (m && !dsdn_equal32(m->entry.transaction, id)) m = m->hash_next;
-    return m && !m->group->is_in_doubt ? m : NULL;
+    const struct member *newest = NULL;
+    DSDN_HASH_TABLE_FIND(found, &pc->members, id, 32) {
+        const struct member *m = found.item;
+        if (dsdn_equal32(m->entry.transaction, id)) newest = m;
+    }
+    return newest && !newest->group->is_in_doubt ? newest : NULL;
 }
 
 bool dsdn_preconfirmer_holds(const struct dsdn_preconfirmer *pc, const uint8_t id[32])

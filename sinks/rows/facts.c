@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-enum { FIRST_SLOTS = 256, LOOKUP_KEYS = 32 };
+enum { LOOKUP_KEYS = 32 };
 
 /* ---- the set ---- */
 
@@ -15,7 +15,6 @@ struct rows_facts *rows_facts_new(struct rows_source *source, const struct dsdn_
     if (!f) return NULL;
     f->source = source;
     f->roots = *roots;
-    dsdn_hash_key_make(&f->hash_key, source->seed);
     for (uint32_t table = 0; table < dsdn_TABLE_END; table++)
         f->whole[table] = dsdn_zero32(roots->tables[table]);
     return f;
@@ -29,51 +28,34 @@ void rows_facts_free(struct rows_facts *f)
         free((void *)fact->entry.value.bytes);
     }
     rows_free(&f->names);
-    free((void *)f->slots);
+    dsdn_hash_table_free(&f->by_key);
     free(f);
-}
-
-static struct rows_fact **slot_of(const struct rows_facts *f, uint32_t table, const uint8_t *key)
-{
-    uint32_t len = rows_desc(table)->key_len;
-    for (uint64_t at = dsdn_key_hash(&f->hash_key, key, len) + table;; at++) {
-        struct rows_fact **slot = &f->slots[at & (f->slot_cnt - 1)];
-        if (!*slot || ((*slot)->table == table && memcmp((*slot)->key, key, len) == 0)) return slot;
-    }
 }
 
 struct rows_fact *rows_facts_find(const struct rows_facts *f, uint32_t table, const uint8_t *key)
 {
-    return f->slots ? *slot_of(f, table, key) : NULL;
-}
-
-static bool make_room(struct rows_facts *f)
-{
-    if (2 * f->cnt < f->slot_cnt) return true;
-    size_t cnt = f->slot_cnt ? 2 * f->slot_cnt : FIRST_SLOTS;
-    struct rows_fact **slots = (struct rows_fact **)calloc(cnt, sizeof(struct rows_fact *));
-    if (!slots) return false;
-    free((void *)f->slots);
-    f->slots = slots;
-    f->slot_cnt = cnt;
-    for (struct rows_fact *fact = f->first; fact; fact = fact->next)
-        *slot_of(f, fact->table, fact->key) = fact;
-    return true;
+    const uint32_t len = rows_desc(table)->key_len;
+    DSDN_HASH_TABLE_FIND(found, &f->by_key, key, len) {
+        struct rows_fact *fact = found.item;
+        if (fact->table == table && memcmp(fact->key, key, len) == 0) return fact;
+    }
+    return NULL;
 }
 
 struct rows_fact *rows_facts_add(struct rows_facts *f, uint32_t table, const uint8_t *key)
 {
     struct rows_fact *fact = rows_facts_find(f, table, key);
     if (fact) return fact;
-    fact = make_room(f) ? calloc(1, sizeof *fact + rows_desc(table)->key_len) : NULL;
+    const uint32_t len = rows_desc(table)->key_len;
+    fact = dsdn_hash_table_reserve(&f->by_key, f->by_key.cnt + 1) ? calloc(1, sizeof *fact + len) : NULL;
     f->failed |= !fact;
     if (!fact) return NULL;
     fact->table = table;
-    fact->entry.key = memcpy(fact->key, key, rows_desc(table)->key_len);
+    fact->entry.key = memcpy(fact->key, key, len);
     *(f->last ? &f->last->next : &f->first) = fact;
-    *slot_of(f, table, key) = f->last = fact;
+    f->last = fact;
+    dsdn_hash_table_add(&f->by_key, key, len, (uintptr_t)fact);
     if (!f->unproven) f->unproven = fact;
-    f->cnt++;
     return fact;
 }
 

@@ -2,6 +2,7 @@
 #ifndef DSDN_SINKS_ROWS_FACTS_H
 #define DSDN_SINKS_ROWS_FACTS_H
 
+#include "log/hash_table.h"
 #include "roles/tables.h"
 #include "sinks/rows/wire.h"
 
@@ -49,10 +50,9 @@ struct rows_fact {
 struct rows_facts {
     struct rows_source *source;
     struct dsdn_roots roots;
-    struct dsdn_hash_key hash_key;
-    struct rows_fact **slots, *first, *last;
+    struct dsdn_hash_table by_key;
+    struct rows_fact *first, *last;
     struct rows_fact *unproven; /* none before it is */
-    size_t cnt, slot_cnt;
     bool whole[dsdn_TABLE_END];
     bool wished[dsdn_TABLE_END]; /* the next question about keys asks for these tables too, and for related rows */
     bool is_renewing;            /* the wanted keys were used at the last root, and so were their related ones */

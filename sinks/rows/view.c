@@ -310,7 +310,7 @@ static void forget_rows(struct dsdn_table *t)
 int rows_view_switch(struct rows_view *v, struct rows_facts *facts, struct dsdn_error *error)
 {
     struct dsdn_state *s = &v->partial.state;
-    int rc = !v->numbers || (v->numbers->cnt > NUMBERS_KEPT && !(v->holding && *v->holding))
+    int rc = !v->numbers || (v->numbers->by_key.cnt > NUMBERS_KEPT && !(v->holding && *v->holding))
                  ? begin_anew(v, facts, error)
                  : DSDN_OK;
     rows_view_continue(v, facts);

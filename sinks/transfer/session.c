@@ -1,6 +1,7 @@
 #include "sinks/transfer/session.h"
 
 #include "log/hash.h"
+#include "log/hash_table.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -166,11 +167,11 @@ bool dsdn_session_answers(const struct dsdn_session *s, const struct dsdn_reply 
 
 /* ---- the node's side ---- */
 
-/* Who has proven a key.  In lists by the key, or free. */
+/* Who has proven a key. */
 struct peer {
     uint8_t id[32];
     uint32_t sessions;
-    int32_t next;
+    int32_t next_free;
 };
 
 struct entry {
@@ -179,7 +180,6 @@ struct entry {
     struct dsdn_session_keys keys;
     uint64_t clock_ms, heard_ms;
     uint64_t highest, seen[WINDOW_WORDS]; /* bit n % WINDOW: request n came, for the newest WINDOW numbers */
-    int32_t next;                         /* with the same first bits */
 };
 
 struct dsdn_sessions {
@@ -188,10 +188,10 @@ struct dsdn_sessions {
     struct dsdn_key_cache *cache;
     uint64_t hello_cnt;
     uint32_t max, cnt;
-    int32_t *first; /* max lists of entries ... */
     struct entry *entries;
-    int32_t *first_peer, free_peer; /* ... and of peers */
     struct peer *peers;
+    struct dsdn_hash_table entries_by_id, peers_by_id; /* places; both have room for `max` */
+    int32_t free_peer;
 };
 
 struct dsdn_sessions *dsdn_sessions_new(const uint8_t genesis[32], const struct dsdn_sign_key *key,
@@ -203,17 +203,13 @@ struct dsdn_sessions *dsdn_sessions_new(const uint8_t genesis[32], const struct 
     s->key = key;
     memcpy(s->genesis, genesis, 32);
     memcpy(s->seed, seed, 32);
-    s->first = malloc(s->max * sizeof *s->first);
     s->entries = calloc(s->max, sizeof *s->entries);
-    s->first_peer = malloc(s->max * sizeof *s->first_peer);
     s->peers = calloc(s->max, sizeof *s->peers);
     s->cache = dsdn_key_cache_new(256);
-    if (!s->first || !s->entries || !s->first_peer || !s->peers || !s->cache)
+    if (!s->entries || !s->peers || !s->cache || !dsdn_hash_table_reserve(&s->entries_by_id, s->max) ||
+        !dsdn_hash_table_reserve(&s->peers_by_id, s->max))
         return dsdn_sessions_free(s), NULL;
-    for (uint32_t i = 0; i < s->max; i++) {
-        s->first[i] = s->first_peer[i] = NONE;
-        s->peers[i].next = i + 1 < s->max ? (int32_t)i + 1 : NONE;
-    }
+    for (uint32_t i = 0; i < s->max; i++) s->peers[i].next_free = i + 1 < s->max ? (int32_t)i + 1 : NONE;
     return s;
 }
 
@@ -223,9 +219,9 @@ void dsdn_sessions_free(struct dsdn_sessions *s)
     if (s->entries) sodium_memzero(s->entries, s->max * sizeof *s->entries);
     sodium_memzero(s->seed, sizeof s->seed);
     dsdn_key_cache_free(s->cache);
-    free(s->first);
+    dsdn_hash_table_free(&s->entries_by_id);
     free(s->entries);
-    free(s->first_peer);
+    dsdn_hash_table_free(&s->peers_by_id);
     free(s->peers);
     free(s);
 }
@@ -271,35 +267,29 @@ enum dsdn_status dsdn_sessions_hello(struct dsdn_sessions *s, const struct dsdn_
     return DSDN_STATUS_OK;
 }
 
-static int32_t *list_of(struct dsdn_sessions *s, const uint8_t id[16])
-{
-    return &s->first[dsdn_load32(id) % s->max];
-}
-
 static struct entry *entry_find(struct dsdn_sessions *s, const uint8_t id[16])
 {
-    for (int32_t i = *list_of(s, id); i != NONE; i = s->entries[i].next)
-        if (memcmp(s->entries[i].id, id, 16) == 0) return &s->entries[i];
+    DSDN_HASH_TABLE_FIND(found, &s->entries_by_id, id, 16)
+        if (memcmp(s->entries[found.value].id, id, 16) == 0) return &s->entries[found.value];
     return NULL;
 }
 
 static int32_t peer_find(const struct dsdn_sessions *s, const uint8_t id[32])
 {
-    int32_t i = s->first_peer[dsdn_load32(id) % s->max];
-    while (i != NONE && !dsdn_equal32(s->peers[i].id, id)) i = s->peers[i].next;
-    return i;
+    DSDN_HASH_TABLE_FIND(found, &s->peers_by_id, id, 32)
+        if (dsdn_equal32(s->peers[found.value].id, id)) return (int32_t)found.value;
+    return NONE;
 }
 
 /* One more session of a peer.  There are as many places as sessions. */
 static int32_t peer_join(struct dsdn_sessions *s, const uint8_t id[32])
 {
-    int32_t at = peer_find(s, id), *first = &s->first_peer[dsdn_load32(id) % s->max];
+    int32_t at = peer_find(s, id);
     if (at == NONE) {
         at = s->free_peer;
-        s->free_peer = s->peers[at].next;
-        s->peers[at] = (struct peer){.next = *first};
+        s->free_peer = s->peers[at].next_free;
         memcpy(s->peers[at].id, id, 32);
-        *first = at;
+        dsdn_hash_table_add(&s->peers_by_id, id, 32, (uintptr_t)at);
     }
     s->peers[at].sessions++;
     return at;
@@ -308,11 +298,9 @@ static int32_t peer_join(struct dsdn_sessions *s, const uint8_t id[32])
 static void peer_leave(struct dsdn_sessions *s, int32_t at)
 {
     struct peer *p = &s->peers[at];
-    int32_t *link = &s->first_peer[dsdn_load32(p->id) % s->max];
     if (--p->sessions) return;
-    while (*link != at) link = &s->peers[*link].next;
-    *link = p->next;
-    p->next = s->free_peer;
+    dsdn_hash_table_remove(&s->peers_by_id, p->id, 32, (uintptr_t)at);
+    p->next_free = s->free_peer;
     s->free_peer = at;
 }
 
@@ -332,9 +320,7 @@ static struct entry *entry_room(struct dsdn_sessions *s, const uint8_t id[32], u
             best = e;
     }
     if (!best) return NULL;
-    int32_t *link = list_of(s, best->id), at = (int32_t)(best - s->entries);
-    while (*link != at) link = &s->entries[*link].next;
-    *link = best->next;
+    dsdn_hash_table_remove(&s->entries_by_id, best->id, 16, (uintptr_t)(best - s->entries));
     peer_leave(s, best->peer);
     return best;
 }
@@ -369,14 +355,12 @@ static enum dsdn_status prove(struct dsdn_sessions *s, const struct dsdn_ask *r,
     sodium_memzero(secret, sizeof secret);
     if (!good) return DSDN_STATUS_FORGED;
     if (!(e = entry_room(s, r->peer, now_ms))) return DSDN_STATUS_BUSY;
-    int32_t *first = list_of(s, r->session);
     *e = (struct entry){.peer = peer_join(s, r->peer),
                         .keys = keys,
                         .clock_ms = r->clock_ms,
-                        .heard_ms = now_ms,
-                        .next = *first};
+                        .heard_ms = now_ms};
     memcpy(e->id, r->session, 16);
-    *first = (int32_t)(e - s->entries);
+    dsdn_hash_table_add(&s->entries_by_id, e->id, 16, (uintptr_t)(e - s->entries));
     peer_fill(s, e, peer);
     return DSDN_STATUS_OK;
 }

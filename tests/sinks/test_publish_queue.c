@@ -549,15 +549,15 @@ static void memory_of_authors(void **state)
         must(pool_entries_add(&entries, &bundle, key(author), key(author), 1, NULL, test_error()));
         pool_entries_author(&entries, key(author))->debt_ms = author % 2 ? 1000 : 0;
         pool_entries_take(&entries, entries.waiting.first, 1);
-        assert_true(entries.picked_cap > author && entries.slot_cnt > author &&
-                    entries.author_slot_cnt > author);
+        assert_true(entries.picked_cap > author && entries.by_nonce.cap > author &&
+                    entries.authors.cap > author);
     }
     while (entries.taken.first) pool_entries_drop(&entries, entries.taken.first);
     for (uint64_t time_ms = 999; time_ms <= 1000; time_ms++) {
-        assert_int_equal(entries.author_cnt, AUTHORS / 2);
+        assert_int_equal(entries.authors.cnt, AUTHORS / 2);
         for (int walk = 0; walk < 1024 / 64; walk++) pool_entries_begin(&entries, time_ms);
     }
-    assert_int_equal(entries.author_cnt, 0);
+    assert_int_equal(entries.authors.cnt, 0);
     pool_entries_free(&entries);
 }
 

@@ -22,6 +22,22 @@ static inline void crypto_hash_sha512(uint8_t out[64], const uint8_t *bytes, siz
     portable_sha512_final(&s, out);
 }
 
+/* Hash tables need only some keyed hash, and few keys pass through them here.  This one is not SipHash. */
+#define crypto_shorthash_BYTES    8
+#define crypto_shorthash_KEYBYTES 16
+
+static inline int crypto_shorthash(uint8_t out[8], const uint8_t *bytes, size_t len, const uint8_t key[16])
+{
+    uint8_t hash[64];
+    struct portable_sha512 s;
+    portable_sha512_init(&s);
+    portable_sha512_update(&s, key, crypto_shorthash_KEYBYTES);
+    portable_sha512_update(&s, bytes, len);
+    portable_sha512_final(&s, hash);
+    memcpy(out, hash, crypto_shorthash_BYTES);
+    return 0;
+}
+
 #define crypto_core_ed25519_is_valid_point(point) dsdn_keys_valid(point, 1)
 #define crypto_core_ed25519_scalar_reduce         portable_scalar_reduce
 #define crypto_core_ed25519_scalar_add            portable_scalar_add

@@ -1,5 +1,6 @@
 #include "net/link/quic/sessions.h"
 
+#include "log/hash_table.h"
 #include "net/link/listener.h"
 #include "net/link/quic/wire.h"
 #include "net/rate.h"
@@ -15,7 +16,7 @@ enum {
     MS = 1000000, /* in the nanoseconds of wire.h */
     LINGER_MS = 10000,
     HANDSHAKES_MAX = 2 * LISTENER_PENDING, /* the listener decides long before; this holds while its loop is busy */
-    BUCKETS = 1024,
+    HOST_RATES = 1024,
     PUNCHES = 64,
     EVENTS = 64,
     RECEIVE_ROUNDS = 4,
@@ -28,7 +29,7 @@ static const struct rate_limit unproven_rate = {LISTENER_GROUP_RATE / 2, 1000, L
 static const struct rate_limit reset_rate = {200, 1000, 200};
 
 struct session {
-    struct session *next, *next_in_bucket;
+    struct session *next;
     uint64_t id;
     enum { SESSION_WAITING /* for the listener */, SESSION_HANDSHAKE, SESSION_OPEN, SESSION_DRAINING /* to the owner */, SESSION_OVER } state;
     bool is_server, is_validated;
@@ -46,9 +47,10 @@ struct sessions {
     uint8_t hash_key[crypto_shorthash_KEYBYTES];
     uint8_t secret[32]; /* follows from the identity */
     uint64_t now;
-    struct session *first, *buckets[BUCKETS];
+    struct session *first;
+    struct dsdn_hash_table by_id;
     struct stream_budget budgets[CONNECTION_PROTOCOLS];
-    struct rate unproven, unproven_hosts[BUCKETS], resets;
+    struct rate unproven, unproven_hosts[HOST_RATES], resets;
     struct ip_port punches[PUNCHES];
     size_t punch_cnt;
     _Atomic uint64_t dialled, accepted, punched, retries;
@@ -79,7 +81,7 @@ bool sessions_pair(int pair[2])
 static struct session *add(struct sessions *all, int fd, size_t extra_len)
 {
     struct session *s = calloc(1, sizeof *s + extra_len);
-    if (!s || !watch(all, fd, EPOLLIN | EPOLLOUT | EPOLLET, s)) {
+    if (!s || !dsdn_hash_table_reserve(&all->by_id, all->by_id.cnt + 1) || !watch(all, fd, EPOLLIN | EPOLLOUT | EPOLLET, s)) {
         free(s);
         (void)close(fd);
         return NULL;
@@ -87,15 +89,13 @@ static struct session *add(struct sessions *all, int fd, size_t extra_len)
     randombytes_buf(&s->id, sizeof s->id);
     s->stream = (struct stream){.fd = fd, .writable = true};
     s->next = all->first;
-    s->next_in_bucket = all->buckets[s->id % BUCKETS];
-    return all->first = all->buckets[s->id % BUCKETS] = s;
+    dsdn_hash_table_add(&all->by_id, &s->id, sizeof s->id, (uintptr_t)s);
+    return all->first = s;
 }
 
 static void destroy(struct sessions *all, struct session *s)
 {
-    struct session **at = &all->buckets[s->id % BUCKETS];
-    while (*at != s) at = &(*at)->next_in_bucket;
-    *at = s->next_in_bucket;
+    dsdn_hash_table_remove(&all->by_id, &s->id, sizeof s->id, (uintptr_t)s);
     wire_close(s->wire, all->now);
     (void)epoll_ctl(all->epoll_fd, EPOLL_CTL_DEL, s->stream.fd, NULL); /* a forked child may hold the descriptor open */
     (void)shutdown(s->stream.fd, SHUT_RDWR);
@@ -195,11 +195,12 @@ static void advance(struct sessions *all, struct session *s)
 
 static struct session *find(const struct sessions *all, const struct wire_id *destination)
 {
-    uint64_t id;
-    memcpy(&id, destination->bytes, sizeof id);
-    struct session *s = destination->len == WIRE_ID_LEN ? all->buckets[id % BUCKETS] : NULL;
-    while (s && s->id != id) s = s->next_in_bucket;
-    return s;
+    if (destination->len != WIRE_ID_LEN) return NULL;
+    DSDN_HASH_TABLE_FIND(found, &all->by_id, destination->bytes, sizeof(uint64_t)) {
+        struct session *s = found.item;
+        if (memcmp(&s->id, destination->bytes, sizeof s->id) == 0) return s;
+    }
+    return NULL;
 }
 
 static void give(struct sessions *all, struct session *s, const struct udp_datagram *d)
@@ -219,7 +220,7 @@ static bool trusts_unproven(struct sessions *all, const struct ip_port *from)
     uint64_t host = ip_host(from), hash, now_ms = all->now / MS;
     if (ip_scope(from) == IP_LOOPBACK) return true;
     (void)crypto_shorthash((uint8_t *)&hash, (const uint8_t *)&host, sizeof host, all->hash_key);
-    return rate_take(&all->unproven_hosts[hash % BUCKETS], unproven_host_rate, 1, now_ms) && rate_take(&all->unproven, unproven_rate, 1, now_ms);
+    return rate_take(&all->unproven_hosts[hash % HOST_RATES], unproven_host_rate, 1, now_ms) && rate_take(&all->unproven, unproven_rate, 1, now_ms);
 }
 
 /* No cryptography is done for a client until the listener gives it a turn. */
@@ -424,6 +425,7 @@ void sessions_free(struct sessions *all)
 {
     read_clock(all);
     for (struct session *s; (s = all->first); destroy(all, s)) all->first = s->next;
+    dsdn_hash_table_free(&all->by_id);
     udp_close(&all->port);
     udp_close(&all->spare);
     if (all->arrivals_fd >= 0) (void)close(all->arrivals_fd);
