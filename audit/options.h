@@ -67,6 +67,7 @@ struct audit_options {
     struct audit_list witness, mirror, without, inputs, set;
     const char *store, *objects, *published;
     const char *cosigners, *cosignatures, *keep_checkpoints, *known, *preconfirmation;
+    bool allow_rejected;
     const char *confidence, *of, *checkpoints, *seed_from;
     uint64_t sample;
     const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol, *shape;

@@ -30,6 +30,7 @@ bool verifier_option(const char *name, const char *value)
         struct audit_list *list;
     } rows[] = {
         {"all-hashes", .flag = &options.all_hashes},
+        {"allow-rejected", .flag = &options.allow_rejected},
         {"check-again", .flag = &offers_command},
         {"expect-root", .text = &options.expect_root},
         {"from", .text = &options.from},

@@ -6,7 +6,7 @@
 
 #include "net/clock.h"
 #include "services/host/direct.h"
-#include "sinks/publish/ledger_hooks.h"
+#include "statemachine/rejections.h"
 #include "statemachine/rules.h"
 #include "views/event.h"
 

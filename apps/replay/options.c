@@ -202,11 +202,13 @@ const struct cli_option replay_options[] = {
     {"objects", 0, CLI_TEXT, "DIR", AT(audit.objects), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "for --reexecute: directory with the modules, inputs and stores, under any names", NULL},
     {"preconfirmation", 0, CLI_TEXT, "FILE", AT(audit.preconfirmation), 0, 0, COMMAND_REPLAY, NULL, "FILE",
-     "with --verify: say whether each preconfirmation in FILE is kept, pending, lapsed or broken\n"
+     "with --verify: say whether each preconfirmation in FILE is kept, rejected, pending, lapsed or broken\n"
      "FILE has up to 100,000 of them, as JSON objects one after another or in an array. The exit status is "
-     "0 only if all are kept. It is 3 if one is broken, 6 if one has lapsed or could not be checked, and "
+     "0 only if all are kept. It is 3 if one is broken, 6 if one has lapsed, promised a rejection or could not be checked, and "
      "otherwise 2 if one is pending. Such a run cannot be resumed. See "
      "docs/guide/investigate.md#check-a-preconfirmation.", NULL},
+    {"allow-rejected", 0, CLI_FLAG, NULL, AT(audit.allow_rejected), 0, 0, COMMAND_REPLAY, NULL, NULL,
+     "with --preconfirmation: count a promised rejection as kept, to check the sequencer and not a payment", NULL},
     {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE, NULL, NULL,
      "number of threads (default: one per processor)\n"
      "With `fixture`, it is the number of stories that are played at once. Results do not depend on it.", NULL},

@@ -83,7 +83,8 @@ int run_decide_preconfirmed(struct run *run, struct dsdn_error *error)
                                                  .source = &source,
                                                  .audited = &run->done,
                                                  .genesis = run->input.genesis.hash,
-                                                 .has_period_end = run->plan.to.kind});
+                                                 .has_period_end = run->plan.to.kind,
+                                                 .allows_rejected = run->options->allow_rejected});
     int rc = DSDN_OK;
     for (size_t i = 0; !rc && i < set->cnt; i++) {
         struct misconduct m;

@@ -3,6 +3,7 @@
 #include "audit/decide/words.h"
 #include "audit/list.h"
 #include "log/array.h"
+#include "statemachine/rejections.h"
 #include "statemachine/rules.h"
 
 #include <assert.h>
@@ -13,8 +14,8 @@
 
 const char *preconfirmed_name(enum preconfirmed_fate fate)
 {
-    static const char *const names[PRECONFIRMED_FATES] = {"broken", "lapsed", "not_checked", "pending",
-                                                          "kept"};
+    static const char *const names[PRECONFIRMED_FATES] = {"broken",   "lapsed",  "not_checked",
+                                                          "rejected", "pending", "kept"};
     return names[fate];
 }
 
@@ -134,6 +135,9 @@ static void compare(struct preconfirmed_item *item, const struct dsdn_engine *en
         .may_be_certified = state->tables[dsdn_sys_TABLE_quorum_member].live_cnt > 0,
         .lag_max = (uint64_t)DSDN_SETTING(state, origin_lag_max)}; /* no event of a ledger changes either */
     memcpy(c->header, batch->batch.bytes, sizeof c->header);
+    uint32_t cause = 0;
+    if (dsdn_ledger_rejections(entry->outcomes, entry->outcome_cnt, &cause))
+        (void)snprintf(c->rejection, sizeof c->rejection, "%s", outcome_text(engine, entry->outcomes[cause]));
     if (has_transaction(batch, entry))
         compare_outcomes(c, engine, batch, entry);
     else
@@ -195,8 +199,9 @@ static uint64_t proven_end(const struct audit_end *end)
 
 /* The batch is on Celestia, and has not broken the promise. */
 static enum preconfirmed_fate decide_included(struct preconfirmed_item *item,
-                                              const struct dsdn_header *header, const struct da_facts *da)
+                                              const struct dsdn_header *header, const struct audit_end *end)
 {
+    const struct da_facts *da = end->source->da;
     const struct dsdn_preconfirmation_terms *promised = &item->promise.terms;
     const uint64_t deadline = promised->by_height;
     if (item->batch.may_be_certified) /* a certificate can displace a batch, or let it come late */
@@ -209,7 +214,13 @@ static enum preconfirmed_fate decide_included(struct preconfirmed_item *item,
     if (header->origin.height >= deadline)
         return because(item, PRECONFIRMED_LAPSED,
                        "it ran as promised, but reached Celestia after height %" PRIu64, deadline);
-    if (item->batch.lag_max <= deadline - header->origin.height || da->complete <= deadline)
+    const bool was_in_time =
+        item->batch.lag_max <= deadline - header->origin.height || da->complete <= deadline;
+    if (was_in_time && *item->batch.rejection)
+        return because(item, end->allows_rejected ? PRECONFIRMED_KEPT : PRECONFIRMED_REJECTED,
+                       "the rules rejected it with %s, as the sequencer had said; nobody is at fault",
+                       item->batch.rejection);
+    if (was_in_time)
         return because(item, PRECONFIRMED_KEPT, "it ran as promised, and was on Celestia by height %" PRIu64,
                        deadline);
     return because(item, PRECONFIRMED_NOT_CHECKED,
@@ -263,7 +274,7 @@ static enum preconfirmed_fate decide(const struct preconfirmed *set, struct prec
     if (*item->batch.difference && !excuse(promised, &header))
         return because(item, PRECONFIRMED_BROKEN, "its batch %s", item->batch.difference);
     if (promised->sequence >= proven_end(end)) return decide_absent(item, end);
-    return decide_included(item, &header, end->source->da);
+    return decide_included(item, &header, end);
 }
 
 void preconfirmed_decide(struct preconfirmed *set, const struct audit_end *end)
@@ -306,6 +317,13 @@ struct dsdn_error preconfirmed_status(const struct preconfirmed *set)
     const struct preconfirmed_item *worst = preconfirmed_worst(set);
     struct dsdn_error status = DSDN_ERROR_INIT;
     if (worst->fate == PRECONFIRMED_KEPT) return status;
+    if (worst->fate == PRECONFIRMED_REJECTED) {
+        (void)dsdn_fail(
+            &status, DSDN_E_INCOMPLETE,
+            "transaction %.16s was rejected with %s, as its preconfirmation says; --allow-rejected accepts that",
+            HEX(worst->promise.entry.transaction), worst->batch.rejection);
+        return status;
+    }
     (void)dsdn_fail(&status, worst->fate == PRECONFIRMED_PENDING ? DSDN_E_AGAIN : DSDN_E_INCOMPLETE,
                     "the preconfirmation of transaction %.16s %s %s: %s",
                     HEX(worst->promise.entry.transaction), worst->fate == PRECONFIRMED_LAPSED ? "has" : "is",

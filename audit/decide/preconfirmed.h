@@ -22,6 +22,7 @@ enum preconfirmed_fate {
     PRECONFIRMED_BROKEN,
     PRECONFIRMED_LAPSED,
     PRECONFIRMED_NOT_CHECKED,
+    PRECONFIRMED_REJECTED, /* it was kept, but what it promised is a rejection */
     PRECONFIRMED_PENDING,
     PRECONFIRMED_KEPT,
     PRECONFIRMED_FATES
@@ -36,6 +37,7 @@ struct comparison_with_batch {
     bool rests_on_module;  /* the outcomes differ under rules that the log does not record */
     uint64_t lag_max;
     char difference[128]; /* "": the transaction has its place and outcomes */
+    char rejection[64];   /* the first cause among the promised outcomes; "": there is none */
     uint8_t header[DSDN_BATCH_FIXED_LEN];
 };
 
@@ -84,6 +86,7 @@ struct audit_end {
     const struct audited *audited;
     const uint8_t *genesis; /* its hash */
     bool has_period_end;    /* --to */
+    bool allows_rejected;   /* a promised rejection counts as kept */
 };
 
 /* Sets the fate and the reason of every item. */

@@ -45,6 +45,7 @@ static const char *misuse_of_run(const struct audit_options *o, enum source_kind
         {"--reexecute cannot be used with --resume or --follow", o->reexecute && (o->resume || o->follow)},
         {"--receipts cannot be used with --resume", o->receipts && o->resume},
         {"--objects requires --reexecute", o->objects && !o->reexecute},
+        {"--allow-rejected requires --preconfirmation", o->allow_rejected && !o->preconfirmation},
         {"--preconfirmation requires --verify, and cannot be used with --follow or --resume",
          o->preconfirmation && (!o->verify || o->follow || o->resume)},
         {"--keep-checkpoints requires --verify", o->keep_checkpoints && !o->verify},

@@ -171,6 +171,7 @@ static void describe_unkept(const struct run *run, char out[VERDICT_MAX])
     static const char *const titles[] = {[PRECONFIRMED_BROKEN] = "BROKEN",
                                          [PRECONFIRMED_LAPSED] = "LAPSED",
                                          [PRECONFIRMED_NOT_CHECKED] = "INCOMPLETE",
+                                         [PRECONFIRMED_REJECTED] = "REJECTED",
                                          [PRECONFIRMED_PENDING] = "PENDING"};
     char about_log[VERDICT_MAX];
     memcpy(about_log, out, strlen(out) + 1);

@@ -87,6 +87,8 @@ static void write_item(struct dsdn_text *t, const struct preconfirmed_item *item
     dsdn_text_member_u64(t, "by_height", item->promise.terms.by_height);
     dsdn_text_member_string(t, "result", preconfirmed_name(item->fate));
     dsdn_text_member_string(t, "reason", item->reason);
+    const bool has_run = item->fate == PRECONFIRMED_KEPT || item->fate == PRECONFIRMED_REJECTED;
+    if (has_run && *item->batch.rejection) dsdn_text_member_string(t, "rejection", item->batch.rejection);
     if (item->fate == PRECONFIRMED_BROKEN) dsdn_text_member_hex(t, "misconduct", item->misconduct_id, 32);
     dsdn_text_close(t, '}');
 }

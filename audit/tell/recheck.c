@@ -105,6 +105,7 @@ const char *recheck_command(const struct run *run, char out[RECHECK_MAX])
     add_option(l, "--cosignatures", file_name(o->cosignatures));
     add_option(l, "--known", file_name(o->known));
     add_option(l, "--preconfirmation", file_name(o->preconfirmation));
+    if (o->allow_rejected) shell_line_add(l, "--allow-rejected");
     add_option(l, "--require", o->require);
     add_option(l, "--from", o->from && !is_lasting_name(o->from) ? "checkpoint:FILE" : o->from);
     add_option(l, "--to", recheck_end(run, word));

@@ -102,6 +102,8 @@ static const char *preconfirmations(const struct preconfirmed *set)
         [PRECONFIRMED_LAPSED] =
             "A preconfirmation has lapsed. Nobody is accused, and its transaction may run at another place.",
         [PRECONFIRMED_NOT_CHECKED] = "A preconfirmation could not be checked.",
+        [PRECONFIRMED_REJECTED] =
+            "The rules rejected a transaction, as its preconfirmation says. Nobody is accused.",
         [PRECONFIRMED_PENDING] = "A preconfirmation is not decided yet. Check again later.",
         [PRECONFIRMED_KEPT] = "Every preconfirmation that was given to this check has been kept."};
     return set->cnt ? means[preconfirmed_worst(set)->fate] : NULL;

@@ -3,6 +3,7 @@
 #include "log/text/paths.h"
 #include "net/request_parts.h"
 #include "services/coordinator/ledger.h"
+#include "statemachine/rejections.h"
 
 #include <assert.h>
 #include <sodium.h>

@@ -1,8 +1,8 @@
 #include "services/coordinator/outcome_replay.h"
 
 #include "log/hash.h"
-#include "sinks/publish/ledger_hooks.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/rejections.h"
 
 #include <assert.h>
 

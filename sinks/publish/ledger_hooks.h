@@ -27,10 +27,6 @@ struct dsdn_ledger_hooks {
 /* The hooks outlive the publisher, and get dsdn_publisher_options.self. */
 void dsdn_publisher_set_ledger(struct dsdn_publisher *p, const struct dsdn_ledger_hooks *hooks);
 
-/* Counts the rejected events of a transaction, and finds the first that was not merely undone.  NO_EFFECT is a rejection only if it
- * has undone others. */
-uint32_t dsdn_ledger_rejections(const dsdn_outcome *outcomes, uint32_t cnt, uint32_t *first);
-
 /* Follows the ledger to other rules.  The engines that the pool is given from now on must have their tables. */
 void dsdn_pool_set_catalogue(struct dsdn_pool *pool, const struct dsdn_catalogue *catalogue);
 

@@ -7,6 +7,7 @@
 #include "roles/amount.h"
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/clock.h"
+#include "statemachine/rejections.h"
 #include "statemachine/undo.h"
 
 enum { END_MARK = 0xFF, END_AUTHOR = 1, END_NONCE = 33, END_ID = 41, END_LEN = 73 };
@@ -163,21 +164,6 @@ void pool_forget_outcomes(struct dsdn_pool *pool, uint64_t sequence)
     dsdn_pool_rolled_back(pool, sequence);
     for (struct pool_entry *entry = pool->entries.waiting.first; entry; entry = entry->next)
         if (entry->decided > sequence) entry->decided = 0;
-}
-
-uint32_t dsdn_ledger_rejections(const dsdn_outcome *outcomes, uint32_t cnt, uint32_t *first)
-{
-    uint32_t rejected_cnt = 0;
-    for (uint32_t i = 0; i < cnt; i++) {
-        const uint8_t number = DSDN_OUTCOME_NUMBER(outcomes[i]);
-        if (outcomes[i] == DSDN_PRECONDITION(DSDN_RULE_UNDONE)) {
-            const uint32_t cause = dsdn_first_rejected(outcomes, cnt);
-            *first = cause < cnt ? cause : i; /* an old ledger may have this code as its own */
-            return cnt;
-        }
-        if (number != DSDN_OUTCOME_OK && number != DSDN_OUTCOME_NO_EFFECT && !rejected_cnt++) *first = i;
-    }
-    return rejected_cnt;
 }
 
 static dsdn_outcome first_failure(const struct dsdn_pool *pool, const dsdn_outcome *outcomes, uint32_t cnt)

@@ -93,6 +93,7 @@ static const struct field fields[] = {
     PLAIN("reexecute", audit.reexecute),
     PLAIN("objects", audit.objects),
     PLAIN("preconfirmation", audit.preconfirmation),
+    PLAIN("allow-rejected", audit.allow_rejected),
     RANGE("jobs -j", audit.jobs, 1, 64),
     RANGE("max-errors", audit.max_errors, 1, 1000000),
     RANGE("repeat", audit.repeat, 1, 1000000),

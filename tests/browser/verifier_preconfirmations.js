@@ -9,6 +9,7 @@ const {audit, result, withVerifierPage} = require('./verifier_page.js');
 const firstId = readFileSync('known.txt', 'utf8').slice(0, 64);
 const cases = [
   ['kept.json', /^Valid/, 'Every preconfirmation that was given to this check has been kept'],
+  ['rejected.json', /^Incomplete$/, 'The rules rejected a transaction'],
   ['pending.json', /^Pending$/, 'its batch is due by height'],
   ['lapsed.json', /^Incomplete$/, 'another key signed it'],
   ['forged.json', /^Incomplete$/, 'its signature does not verify'],

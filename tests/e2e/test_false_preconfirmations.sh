@@ -16,7 +16,7 @@ false_sequencer v1.wasm "$seed" >deeds || fail "the sequencer"
 pick() { jq -c "select($2) | .preconfirmation" deeds >"$1.json" && [ -s "$1.json" ] || fail "no deed is $2"; } # NAME CONDITION
 holds() { jq -e "$@" out >/dev/null || fail "not ${*: -1}: $(jq -c '.preconfirmations | del(.items[3:])' out)"; }
 audit() { # STATUS NAME SOURCE OPTION...
-    ends "$1" dsdn-replay --verify "${@:3}" --genesis genesis.json --preconfirmation "$2.json" --json
+    ends "$1" dsdn-replay --verify "${@:3}" --genesis genesis.json --preconfirmation "$2.json" --allow-rejected --json
 }
 all_are() { holds --arg result "$1" --arg reason "$2" 'all(.preconfirmations.items[]; .result == $result and (.reason | contains($reason)))'; }
 results() { jq -c '[.ok, .valid, .preconfirmations, .misconduct]' out; }
@@ -48,19 +48,27 @@ audit 6 evidence days --known known.txt
 holds '.misconduct.known == 8 and (.verdict | startswith("BROKEN: "))'
 
 # ---- each status
-pick kept '.guise == "plain" and .lie == "honest"'
+pick kept '.guise == "plain" and .lie == "honest" and all(.preconfirmation.outcomes[]; . == 0)'
+pick rejected '.guise == "plain" and .lie == "honest" and any(.preconfirmation.outcomes[]; . != 0)'
 pick lapsed '.guise == "other_key" and .touched'
 pick pending '.guise == "not_yet_posted"'
 pick missing '.guise == "never_posted"'
 pick doubtful '.guise == "newer_origin" and .lie == "honest"'
-audit 0 kept days
+ends 0 dsdn-replay --verify days --genesis genesis.json --preconfirmation kept.json --json
+holds 'all(.preconfirmations.items[]; has("rejection") | not)'
+ends 6 dsdn-replay --verify days --genesis genesis.json --preconfirmation rejected.json --json
+all_are rejected NO_NOTE
+holds '.valid and .misconduct.total == 0 and (.verdict | startswith("REJECTED: "))'
+audit 0 rejected days
+holds 'all(.preconfirmations.items[]; .result == "kept" and .rejection == "NO_NOTE")'
+refuses 1 "requires --preconfirmation" dsdn-replay --verify days --allow-rejected
 audit 6 lapsed days
 holds '.valid and .misconduct.total == 0 and (.verdict | startswith("LAPSED: "))'
 audit 2 pending days
 holds '.valid and (.verdict | startswith("PENDING: "))'
 jq -s . kept.json pending.json lapsed.json >array.json
 audit 6 array days
-ends 3 dsdn-replay --verify days --genesis genesis.json --preconfirmation all.json --events-out events
+ends 3 dsdn-replay --verify days --genesis genesis.json --preconfirmation all.json --allow-rejected --events-out events
 says "preconfirmed: $(grep -c broken expected) broken, $(grep -c lapsed expected) lapsed"
 says "ID $(head -1 known.txt)"
 [ "$(grep -c broken_preconfirmation events)" = 8 ] || fail "the events lack cases"
@@ -115,10 +123,11 @@ not_checked "another ledger" quorum/posted days
 
 # ---- the verifier
 if can_run "Node" node "$dist/verify.js"; then
-    in_node() { ends "$1" node "$dist/verify.js" days --genesis genesis.json --preconfirmation "$2.json" --json; }
-    in_node 3 all
+    in_node() { ends "$1" node "$dist/verify.js" days --genesis genesis.json --preconfirmation "$2.json" --json "${@:3}"; }
+    in_node 3 all --allow-rejected
     results | cmp -s - native || fail "Node gives other results"
     in_node 0 kept
+    in_node 6 rejected
     in_node 2 pending
     in_node 6 array
     in_node 1 cut

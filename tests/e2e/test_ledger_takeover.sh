@@ -29,7 +29,7 @@ refuse_batches() { call devnet.Fault '[{"kind":"status","method":"blob.Submit","
 accept_batches() { call devnet.Clear '[0]' >/dev/null; }
 has_flight() { answers "$1" status flight && (($(number flight page) >= $2)); }
 is_final() { answers "$1" "transaction/$(tail -1 preconfirmations.ndjson | jq -r .transaction)" '"state":"final"'; }
-audit() { ends "$1" dsdn-replay --verify "$da" --genesis genesis.json --token-file token.read --catalogue v1.so --preconfirmation preconfirmations.ndjson; }
+audit() { ends "$1" dsdn-replay --verify "$da" --genesis genesis.json --token-file token.read --catalogue v1.so --preconfirmation preconfirmations.ndjson --allow-rejected; }
 all_are_kept() { await is_final "$1" || fail "the last preconfirmed transaction is not in the log"; audit 0; }
 
 address[b]=http://127.0.0.1:$(free_port)

@@ -31,6 +31,7 @@ WITHOUT_EFFECT = {
     "--quiet": "omits progress and notes",
     "--no-color": "changes only the terminal's output",
     "--preconfirmation": "judges a file by the decided verdict; test_false_preconfirmations.sh has its sources and short cuts",
+    "--allow-rejected": "belongs to --preconfirmation",
     "--seed-from": "only obtains the number that --seed gives",
     "export --resume": "likewise",
 }

@@ -14,5 +14,10 @@ const one = await verify(values[0]);
 assert.deepEqual([one.ok, one.preconfirmations.result, one.preconfirmations.total], [true, 'kept', 1]);
 const many = await verify(values);
 assert.deepEqual([many.ok, many.preconfirmations.result, many.preconfirmations.total], [false, 'lapsed', values.length]);
+const rejected = readFileSync('rejected.json');
+for (const [allowRejected, result] of [[false, 'rejected'], [true, 'kept']]) {
+  const {ok, preconfirmations} = await verifier.verifyLog(recording, {genesisFile, preconfirmation: rejected, allowRejected});
+  assert.deepEqual([ok, preconfirmations.result], [allowRejected, result]);
+}
 assert.equal((await verify([])).error.code, 'USAGE');
 for (const none of [undefined, null, '']) await assert.rejects(verify(none), {code: 'USAGE'});

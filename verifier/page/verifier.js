@@ -53,7 +53,7 @@ function details(title, rows) {
 /** Those that most need attention come first. @param {LogResult} log */
 function preconfirmationList({preconfirmations}) {
   if (!preconfirmations) return [];
-  const fates = /** @type {const} */ (['broken', 'lapsed', 'not_checked', 'pending', 'kept']).filter((fate) => preconfirmations[fate]);
+  const fates = /** @type {const} */ (['broken', 'lapsed', 'not_checked', 'rejected', 'pending', 'kept']).filter((fate) => preconfirmations[fate]);
   const listed = fates.flatMap((fate) => preconfirmations.items.filter(({result}) => result === fate)).slice(0, 100);
   const counts = fates.map((fate) => `${counted(preconfirmations[fate])} ${fateText(fate)}`).join(', ');
   return details(`Preconfirmations: ${counts}${listed.length < preconfirmations.total ? `; the first ${listed.length} follow` : ''}`,

@@ -45,6 +45,8 @@ export interface LogOptions extends Options {
 export interface VerifyOptions extends LogOptions {
   /** A ledger's preconfirmation, an array of them, or a file of them. `ok` is then true only if all are kept. It must not be `undefined`. */
   preconfirmation?: object | Input;
+  /** Counts a promised rejection as kept. */
+  allowRejected?: boolean;
 }
 
 export interface FileOptions extends Options {
@@ -73,7 +75,7 @@ export interface Misconduct {
   decisive: boolean;
 }
 
-export type Fate = 'broken' | 'lapsed' | 'not_checked' | 'pending' | 'kept';
+export type Fate = 'broken' | 'lapsed' | 'not_checked' | 'rejected' | 'pending' | 'kept';
 
 /** What became of the preconfirmations that were given, with a count for each fate. */
 export interface Preconfirmations extends Record<Fate, number> {
@@ -81,12 +83,12 @@ export interface Preconfirmations extends Record<Fate, number> {
   result: Fate;
   total: number;
   /** In the order in which they were given. `misconduct` is the ID of a broken one's case. */
-  items: {transaction: string; seq: number; bundle: number; by_height: number; result: Fate; reason: string; misconduct?: string}[];
+  items: {transaction: string; seq: number; bundle: number; by_height: number; result: Fate; reason: string; rejection?: string; misconduct?: string}[];
 }
 
 export interface Result {
   ok: boolean;
-  /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE" or "NOT CHECKED", or for preconfirmations "PENDING" or "LAPSED". */
+  /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE" or "NOT CHECKED", or for preconfirmations "REJECTED", "PENDING" or "LAPSED". */
   verdict: string;
   error: Finding | null;
 }

@@ -443,7 +443,7 @@ async function auditJob(call, source, options) {
   const given = {
     json: true, 'check-again': call === 'log', genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
     'trusted-header': options.trustedHeader, from: options.from, to: options.to, timeout: options.timeout, mirror: options.mirrors,
-    require: options.require, preconfirmation: options.preconfirmation && 'preconfirmation.json',
+    require: options.require, preconfirmation: options.preconfirmation && 'preconfirmation.json', 'allow-rejected': options.allowRejected,
   };
   return {call, texts: [name], inputs, options: optionList(given), needsNetwork: Boolean(folder)};
 }
@@ -484,6 +484,7 @@ const LOG_OPTIONS = {
 const VERIFY_OPTIONS = {
   ...LOG_OPTIONS,
   preconfirmation: ['a preconfirmation, an array of them, bytes or a URL', (value) => isInput(value) || (typeof value === 'object' && value !== null)],
+  allowRejected: ['true or false', (value) => typeof value === 'boolean'],
 };
 
 /** The module checks what the values say. @param {string} method @param {Record<string, Kind>} kinds @param {any} options */
