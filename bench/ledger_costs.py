@@ -57,7 +57,7 @@ def open_purses(sequencer: Sequencer, count: int) -> None:
     key = Key.from_seed(Path("app.key").read_text())
     for nonce, first in enumerate(range(0, count, PURSES), 1):
         events = [{"type": "Opened", "payload": {"id": i}} for i in range(first, min(first + PURSES, count))]
-        submit(sequencer, sequencer.ledger.sign(key, events, nonce=nonce).bytes)
+        submit(sequencer, sequencer.ledger.sign(key, events, nonce=nonce, atomic=False).bytes)
     wait_until_applied(sequencer, count)
 
 

@@ -110,7 +110,7 @@ def main() -> None:
     parser.add_argument("--flood", choices=FLOODS)
     options = parser.parse_args()
     sequencer, key = Sequencer(options.url, options.pid), Key.from_seed(Path("app.key").read_text())
-    sequencer.ledger.send(key, [{"type": "Opened", "payload": {"id": i}} for i in range(PURSES)])
+    sequencer.ledger.send(key, [{"type": "Opened", "payload": {"id": i}} for i in range(PURSES)], atomic=False)
     count, used, fees = options.rate * options.seconds, sequencer.processor_seconds(), sequencer.metric("fees_utia_total")
     if options.flood:
         multiprocessing.get_context("fork").Process(target=flood, args=(sequencer, options.flood, options.seconds), daemon=True).start()

@@ -21,7 +21,7 @@ def owner(number: int) -> str:
 
 def give_rows(ledger: Ledger, key: Key, owners: range, gain: int = 0) -> None:
     payloads = ({"price": i, "number": 0, "count": PAGE, "owner": owner(i), "gain": gain, "label": ""} for i in owners)
-    ledger.send(key, [{"type": "Offered", "payload": payload} for payload in payloads])
+    ledger.send(key, [{"type": "Offered", "payload": payload} for payload in payloads], atomic=False)
 
 
 def processor_ns(pid: str) -> int:

@@ -13,12 +13,12 @@ enum {
     POLL_MS = 50
 };
 
-static int await_answer(struct dsdn_http *http, const struct dsdn_http_call *call, struct dsdn_http_answer *a,
+static int await_answer(struct dsdn_http *http, const struct dsdn_http_call *call, uint32_t silent_ms, struct dsdn_http_answer *a,
                         struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     while (!rc && !dsdn_http_done(call, a)) {
-        if (dsdn_http_silent_ms(call) > TIMEOUT_MS) {
+        if (dsdn_http_silent_ms(call) > silent_ms) {
             *a = (struct dsdn_http_answer){.end = DSDN_HTTP_TIMEOUT, .detail = ""};
             break;
         }
@@ -56,8 +56,8 @@ static int take_answer(const char *url, bool streamed, const struct wanted_line 
     return dsdn_fail(error, DSDN_E_MALFORMED, "the server at %s is not a coordinator", url);
 }
 
-static int perform(const char *url, const char *path, struct dsdn_http_request request, const struct wanted_line *wanted,
-                   struct response *r, struct dsdn_error *error)
+static int perform(const char *url, const char *path, struct dsdn_http_request request, uint32_t silent_ms,
+                   const struct wanted_line *wanted, struct response *r, struct dsdn_error *error)
 {
     char whole[2048];
     struct dsdn_http *http = NULL;
@@ -72,7 +72,7 @@ static int perform(const char *url, const char *path, struct dsdn_http_request r
         struct dsdn_http_answer answer;
         rc = dsdn_http_start(http, &request, &call, error);
         if (rc) break;
-        rc = await_answer(http, call, &answer, error);
+        rc = await_answer(http, call, silent_ms, &answer, error);
         bool again = !rc && answer.end == DSDN_HTTP_CONNECT && clock_ticks() < end_ms;
         if (!rc && !again) rc = take_answer(url, request.stream != NULL, wanted, &answer, r, error);
         dsdn_http_end_call(http, call);
@@ -87,7 +87,13 @@ int request_json(const char *url, const char *path, const struct dsdn_text *body
     struct dsdn_http_request request = {.timeout_ms = TIMEOUT_MS, .get = !body};
     *r = (struct response){.status = 0};
     if (body) request.body = (struct dsdn_view){(const uint8_t *)body->bytes, body->len};
-    return perform(url, path, request, NULL, r, error);
+    return perform(url, path, request, TIMEOUT_MS, NULL, r, error);
+}
+
+int request_within(const char *url, const char *path, uint32_t silent_ms, struct response *r, struct dsdn_error *error)
+{
+    *r = (struct response){.status = 0};
+    return perform(url, path, (struct dsdn_http_request){.timeout_ms = TIMEOUT_MS, .get = true}, silent_ms, NULL, r, error);
 }
 
 int request_line(const char *url, const char *path, const struct dsdn_text *body, const struct wanted_line *wanted, struct response *r,
@@ -95,7 +101,7 @@ int request_line(const char *url, const char *path, const struct dsdn_text *body
 {
     const struct dsdn_http_request request = {.timeout_ms = TIMEOUT_MS, .body = {(const uint8_t *)body->bytes, body->len}};
     *r = (struct response){.status = 0};
-    return perform(url, path, request, wanted, r, error);
+    return perform(url, path, request, wanted->silent_ms, wanted, r, error);
 }
 
 struct download {
@@ -117,7 +123,7 @@ int request_file(const char *url, const char *path, const char *file, struct res
     struct dsdn_http_request request = {.timeout_ms = INT32_MAX, .get = true, .stream = write_piece, .self = &d};
     *r = (struct response){.status = 0};
     int rc = stream_open(&d.out, file, error);
-    if (!rc) rc = perform(url, path, request, NULL, r, error);
+    if (!rc) rc = perform(url, path, request, TIMEOUT_MS, NULL, r, error);
     if (d.write_errno) rc = dsdn_fail_errno(error, d.write_errno, "cannot write %s", file);
     if (rc || r->status == 200) return stream_close(&d.out, rc, error);
     (void)stream_close(&d.out, DSDN_E_NOT_FOUND, NULL); /* discards the file */

@@ -12,10 +12,13 @@ struct response {
 
 /* request_json sends GET, or POST if there is a body.  A response that is not JSON is an error.  Free the response in any case. */
 int request_json(const char *url, const char *path, const struct dsdn_text *body, struct response *r, struct dsdn_error *error);
+/* request_within is a GET that gives up when the server has been silent for so long. */
+int request_within(const char *url, const char *path, uint32_t silent_ms, struct response *r, struct dsdn_error *error);
 /* request_line is a POST whose 200 response has a JSON object in each line.  It keeps the first or the last that has a member. */
 struct wanted_line {
     const char *member;
     bool last;
+    uint32_t silent_ms; /* as in request_within */
 };
 int request_line(const char *url, const char *path, const struct dsdn_text *body, const struct wanted_line *wanted, struct response *r,
                  struct dsdn_error *error);

@@ -18,7 +18,8 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool direct, atomic;
+    bool direct;
+    struct atomicity atomic;
     const char *reference;
 } own;
 
@@ -88,7 +89,7 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     bool is_ledger;
     int rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference}, &is_ledger, error);
     if (rc || is_ledger) return rc;
-    if (own.atomic) return dsdn_fail(error, DSDN_E_USAGE, "--atomic is only for a ledger; pass its module with --catalogue");
+    if (own.atomic.on || own.atomic.off) return dsdn_fail(error, DSDN_E_USAGE, "--atomic and --no-atomic are only for a ledger; pass its module with --catalogue");
     if (own.reference) return dsdn_fail(error, DSDN_E_USAGE, "--reference is only for a ledger; pass its module with --catalogue");
     rc = session_begin(&s, options, AGENT_UPKEEP, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
@@ -117,7 +118,8 @@ static const struct cli_option balance_options[] = {
     {.name = NULL}};
 
 static const struct cli_option send_options[] = {
-    {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic), .doc = "on a ledger: apply all of the events, or none"},
+    {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic.on), .doc = "on a ledger: apply all of the events, or none (the default for a list)"},
+    {"no-atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic.off), .doc = "on a ledger: let each event of a list count by itself"},
     {"reference", 0, CLI_TEXT, "TEXT", CLI_OWN(own, reference),
      .doc = "on a ledger, such as an invoice number: this home sends each reference only once\n"
             "The home stores the signed transaction under this reference, which is not published. A "

@@ -1,6 +1,7 @@
 /* ledger.c: `send` to a ledger.  The machine's clock plays no part: expiry is by the server's. */
 #include "apps/dsdn/ledger_sending.h"
 
+#include "client/wallet/reference.h"
 #include "log/key_file.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
@@ -36,6 +37,7 @@ static bool serves_ledger(const struct options *o)
     struct ledger_servers servers;
     ledger_servers_begin(&servers, o->coordinator, FAILING_S);
     servers.silent_end_ms = 0;
+    servers.has_tried_all = true; /* a standby will do */
     const bool serves = !ledger_ask(&servers, "/ledger", "", NULL) && servers.response.status == HTTP_OK;
     response_free(&servers.response);
     return serves;
@@ -129,6 +131,13 @@ uint64_t sending_choose_expiry(const struct sending *s)
     return (s->request.direct ? NEVER_MS : now_ms + 1000 * s->options->timeout_s) + randombytes_uniform(EXPIRY_SPREAD_MS);
 }
 
+int ledger_choose_atomic(struct dsdn_draft *d, struct atomicity asked, struct dsdn_error *error)
+{
+    if (asked.on && asked.off) return dsdn_fail(error, DSDN_E_USAGE, "give either --atomic or --no-atomic");
+    const bool is_default = d->was_list && d->event_cnt > 1 && dsdn_is_ledger(d->catalogue);
+    return asked.on || (is_default && !asked.off) ? dsdn_draft_make_atomic(d, error) : DSDN_OK;
+}
+
 /* A draft brings its own nonce and expiry. */
 int sending_read_events(struct sending *s, struct dsdn_error *error)
 {
@@ -149,7 +158,8 @@ int sending_read_events(struct sending *s, struct dsdn_error *error)
     if (!rc && !dsdn_equal32(genesis, s->draft.genesis))
         rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the draft is for another ledger");
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    return rc || !s->request.atomic ? rc : dsdn_draft_make_atomic(&s->draft, error);
+    s->own_event_cnt = s->draft.event_cnt;
+    return rc ? rc : ledger_choose_atomic(&s->draft, s->request.atomic, error);
 }
 
 int sending_seal(struct sending *s, struct dsdn_error *error)
@@ -236,7 +246,8 @@ static int send_through_pool(struct sending *s, struct dsdn_error *error)
 static int send_events(struct sending *s, bool *is_ledger, struct dsdn_error *error)
 {
     const struct options *o = s->options;
-    if (s->request.reference && !*s->request.reference) return dsdn_fail(error, DSDN_E_USAGE, "--reference is empty");
+    const int malformed = s->request.reference ? reference_trim(s->request.reference, &(struct dsdn_view){0}, error) : DSDN_OK;
+    if (malformed) return malformed;
     if (s->request.direct && !o->da)
         return dsdn_fail(error, DSDN_E_USAGE, "--direct needs a Celestia node with funds: give --da, and its write token with --token-file");
     int rc = catalogue_loaded(0) ? load_key(o, &s->key, error) : DSDN_OK;

@@ -4,12 +4,22 @@
 
 #include "apps/cli/catalogue.h"
 #include "apps/dsdn/options.h"
+#include "sinks/publish/draft.h"
 
 extern const struct cli_option catalogue_option[];
 
+/* --atomic and --no-atomic */
+struct atomicity {
+    bool on, off;
+};
+
+/* A ledger's list of several events becomes atomic, unless the options say otherwise.  For a draft, its maker has decided that. */
+int ledger_choose_atomic(struct dsdn_draft *draft, struct atomicity asked, struct dsdn_error *error);
+
 struct ledger_request {
     const char *path; /* of the events */
-    bool atomic, direct;
+    struct atomicity atomic;
+    bool direct;
     const char *reference; /* may be NULL */
 };
 

@@ -1,5 +1,6 @@
 #include "apps/dsdn/ledger_reference.h"
 
+#include "client/wallet/reference.h"
 #include "log/batch.h"
 #include "log/hash.h"
 #include "log/io.h"
@@ -8,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -27,27 +29,43 @@ static int take_turn(int lock, const uint8_t name[32], uint64_t end_ms, const ch
     return DSDN_OK;
 }
 
-int ledger_reference_open(struct ledger_reference *r, const struct options *o, const uint8_t genesis[32],
-                          const char *text, uint64_t end_ms, struct dsdn_error *error)
+static bool choose_file(struct ledger_reference *r, const struct options *o, const uint8_t genesis[32],
+                        struct dsdn_view text, uint8_t hash[32])
 {
-    char name[NAME_CAP] = "sent/", folder[PATH_MAX], lock[PATH_MAX];
-    uint8_t hash[32];
+    char name[NAME_CAP] = "sent/";
     struct dsdn_sha256 sum;
     dsdn_sha256_init(&sum);
     dsdn_sha256_update(&sum, genesis, 32);
-    dsdn_sha256_update(&sum, text, strlen(text));
+    dsdn_sha256_update(&sum, text.bytes, text.len);
     dsdn_sha256_final(&sum, hash);
-    dsdn_hex_encode(hash, sizeof hash, name + strlen(name));
-    if (!options_home(o, name, r->path, sizeof r->path) || !options_home(o, "sent", folder, sizeof folder) ||
+    dsdn_hex_encode(hash, 32, name + strlen(name));
+    return options_home(o, name, r->path, sizeof r->path);
+}
+
+int ledger_reference_open(struct ledger_reference *r, const struct options *o, const uint8_t genesis[32],
+                          const char *text, uint64_t end_ms, struct dsdn_error *error)
+{
+    char folder[PATH_MAX], lock[PATH_MAX], untrimmed[PATH_MAX];
+    uint8_t hash[32];
+    struct dsdn_view trimmed;
+    int rc = reference_trim(text, &trimmed, error);
+    if (rc) return rc;
+    bool fits = choose_file(r, o, genesis, (struct dsdn_view){(const uint8_t *)text, strlen(text)}, hash);
+    memcpy(untrimmed, r->path, sizeof untrimmed);
+    fits = fits && choose_file(r, o, genesis, trimmed, hash);
+    if (!fits || !options_home(o, "sent", folder, sizeof folder) ||
         !options_home(o, "sent/lock", lock, sizeof lock))
         return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
 
-    int rc = options_make_home(o, error);
+    rc = options_make_home(o, error);
     if (!rc) rc = dsdn_private_dir_make(folder, error);
     if (!rc) rc = dsdn_io_open(&dsdn_io_system, lock, O_RDWR | O_CREAT, 0600, &r->lock, error);
     r->is_open = !rc;
     if (!rc) rc = take_turn(r->lock, hash, end_ms, lock, error);
     if (rc) return rc;
+    /* Release 0.5.0 named the file after the reference as it was typed. */
+    if (access(r->path, F_OK) != 0 && rename(untrimmed, r->path) != 0 && errno != ENOENT)
+        return dsdn_fail_errno(error, errno, "cannot rename %s", untrimmed);
     rc = dsdn_io_read_file(&dsdn_io_system, r->path, DSDN_BATCH_LIMIT, &r->earlier, &r->earlier_len, error);
     if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     return rc ? rc
@@ -65,9 +83,4 @@ int ledger_reference_store(const struct ledger_reference *r, struct dsdn_view tr
                            struct dsdn_error *error)
 {
     return dsdn_io_write_file(&dsdn_io_system, r->path, transaction.bytes, transaction.len, error);
-}
-
-void ledger_reference_forget(const struct ledger_reference *r)
-{
-    (void)unlink(r->path); /* if it stays, a repetition only submits it again */
 }

@@ -1,9 +1,9 @@
 /* ledger_reference.h: the transactions that `send --reference` has signed, so that a repetition submits the
  * same bytes.
  *
- * Each is a file in HOME/sent, named by the hash of the genesis and the reference, and kept for ever.  It is
- * durable before it is submitted.  Commands with the same reference take turns, by a lock on one byte of
- * HOME/sent/lock. */
+ * Each is a file in HOME/sent, named by the hash of the genesis and the trimmed reference, and kept for ever.
+ * It is durable before it is submitted.  Commands with the same reference take turns, by a lock on one byte
+ * of HOME/sent/lock. */
 #ifndef DSDN_APPS_DSDN_LEDGER_REFERENCE_H
 #define DSDN_APPS_DSDN_LEDGER_REFERENCE_H
 
@@ -25,9 +25,8 @@ int ledger_reference_open(struct ledger_reference *r, const struct options *o, c
                           const char *text, uint64_t end_ms, struct dsdn_error *error);
 void ledger_reference_close(struct ledger_reference *r);
 
-/* Both are only for a reference whose earlier transaction, if there is one, can have no effect. */
+/* It is only for a reference whose earlier transaction, if there is one, can have no effect. */
 int ledger_reference_store(const struct ledger_reference *r, struct dsdn_view transaction,
                            struct dsdn_error *error);
-void ledger_reference_forget(const struct ledger_reference *r);
 
 #endif

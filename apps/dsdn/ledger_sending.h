@@ -20,11 +20,12 @@ struct sending {
     uint64_t server_ms, server_ticks; /* the server's time, and when it was read */
     struct dsdn_sign_key key;
     struct dsdn_draft draft;
+    uint32_t own_event_cnt;             /* without the event Atomic, if the command has added that */
     bool chooses_nonce, chooses_expiry; /* the draft has not brought its own */
     uint64_t protocol;
     struct dsdn_text bundle;
     char id[65];
-    bool in_doubt;   /* it may have been accepted */
+    bool in_doubt;   /* its bytes have left, and the sequencer has not refused that very request */
     char doubt[256]; /* why it has no outcome */
     struct ledger_reference reference;
     uint64_t height; /* where it was posted; 0: it was not */

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-enum { SILENT_MS = 5000, ROUTE_CAP = 128 };
+enum { SILENT_MS = 5000, ROUTE_CAP = 128, FIRST_PATIENCE_MS = 2000, PATIENCE_MAX_MS = 60000 };
 
 /* ---- responses ---- */
 
@@ -43,14 +43,15 @@ void ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t t
     *s = (struct ledger_servers){.urls = urls,
                                  .rest = urls,
                                  .end_ms = clock_ticks() + 1000 * timeout_s,
-                                 .silent_end_ms = clock_ticks() + SILENT_MS};
+                                 .silent_end_ms = clock_ticks() + SILENT_MS,
+                                 .patience_ms = FIRST_PATIENCE_MS};
     ledger_use_next(s);
 }
 
-static int request(struct ledger_servers *s, const char *path, struct dsdn_error *error)
+static int request(struct ledger_servers *s, const char *path, uint32_t patience_ms, struct dsdn_error *error)
 {
     response_free(&s->response);
-    const int rc = request_json(s->url, path, NULL, &s->response, error);
+    const int rc = request_within(s->url, path, patience_ms, &s->response, error);
     if (rc != DSDN_E_IO) s->silent_end_ms = s->end_ms;
     return rc;
 }
@@ -68,12 +69,19 @@ static int check_server(struct ledger_servers *s, struct dsdn_error *error)
 {
     uint8_t genesis[32];
     if (!strchr(s->urls, ',')) return DSDN_OK;
-    if (request(s, "/ledger", error)) return DSDN_E_IO;
+    const uint64_t begun_ms = clock_ticks();
+    if (request(s, "/ledger", s->patience_ms, error)) {
+        if (clock_ticks() - begun_ms >= s->patience_ms)
+            s->silent_end_ms = s->end_ms; /* it may only be slow */
+        return DSDN_E_IO;
+    }
     if (!dsdn_json_hex(json_object_get(s->response.json.root, "genesis"), genesis, sizeof genesis))
         return DSDN_OK;
     if (dsdn_zero32(s->genesis)) memcpy(s->genesis, genesis, sizeof genesis);
     if (!dsdn_equal32(s->genesis, genesis))
         return dsdn_fail(error, DSDN_E_IO, "%.200s has another ledger", s->url);
+    if (!s->has_tried_all && strcmp(ledger_answer_text(s, "no_preconfirmations"), "NOT_SEQUENCER") == 0)
+        return dsdn_fail(error, DSDN_E_IO, "%.200s is not the sequencer", s->url);
     const char *stale = ledger_answer_text(s, "stale");
     return *stale ? dsdn_fail(error, DSDN_E_IO, "%.200s does not have the newest state: %.40s", s->url, stale)
                   : DSDN_OK;
@@ -85,13 +93,16 @@ int ledger_ask(struct ledger_servers *s, const char *route, const char *name, st
     (void)snprintf(path, sizeof path, "%s%s", route, name);
     for (;; clock_sleep(LEDGER_POLL_MS)) {
         int rc = check_server(s, error);
-        if (!rc) rc = request(s, path, error);
+        if (!rc) rc = request(s, path, PATIENCE_MAX_MS, error);
         const bool is_busy = s->response.status == HTTP_TOO_MANY;
         const bool failed = !is_busy && (rc == DSDN_E_IO || s->response.status >= HTTP_SERVER_ERROR);
-        if (!failed && !is_busy) return rc;
+        if (!failed && !is_busy) return s->patience_ms = FIRST_PATIENCE_MS, rc;
         const bool all_are_silent = clock_ticks() >= s->silent_end_ms && !*s->rest;
         if (clock_ticks() >= s->end_ms || all_are_silent)
             return rc ? rc : response_error(&s->response, error);
-        if (failed) ledger_use_next(s);
+        if (!failed) continue;
+        if (!*s->rest && s->has_tried_all && s->patience_ms < PATIENCE_MAX_MS) s->patience_ms *= 2;
+        s->has_tried_all |= !*s->rest;
+        ledger_use_next(s);
     }
 }

@@ -1,6 +1,8 @@
 /* ledger_servers.h: requests to a ledger's sequencer and standby.
  *
- * One server is in use at a time.  It is left if it fails, has another ledger, or says that it is stale. */
+ * One server is in use at a time.  It is left if it fails, is silent for two seconds, has another ledger, or
+ * says that it is stale.  A standby is used only after all have been tried, because what it refuses is in
+ * doubt. */
 #ifndef DSDN_APPS_DSDN_LEDGER_SERVERS_H
 #define DSDN_APPS_DSDN_LEDGER_SERVERS_H
 
@@ -14,6 +16,8 @@ struct ledger_servers {
     char url[1024];
     uint8_t genesis[32];            /* zero: not known yet */
     uint64_t end_ms, silent_end_ms; /* by clock_ticks: when to give up; the same while nothing has answered */
+    uint32_t patience_ms;           /* for one of several; it doubles while all are silent */
+    bool has_tried_all;
     struct response response;
 };
 

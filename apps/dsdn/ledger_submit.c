@@ -1,7 +1,8 @@
 /* ledger_submit.c: submits a transaction to a ledger's pool until it has an answer.
  *
- * The events count once, because of one rule: a transaction is in doubt from the moment that it may have been
- * accepted anywhere, and it is then signed again only after a server has said "never". */
+ * The events count once, because of one rule: a transaction is in doubt once its bytes have left, unless the
+ * sequencer answers that very request with a refusal.  It is then signed again only after a server has said
+ * "never". */
 #include "apps/dsdn/ledger_sending.h"
 
 #include "net/clock.h"
@@ -9,7 +10,9 @@
 #include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+enum { LINES_SILENT_MS = 12000 }; /* the response begins at once, and has a line every 5 seconds */
 enum { WAIT_MAX_S = 10, PAUSE_MS = 250, GAP_BITS_MAX = 12, PATH_CAP = 64 };
 
 /* What one attempt has shown. */
@@ -66,15 +69,14 @@ void sending_poll_outcome(struct sending *s)
 
 /* ---- one attempt ---- */
 
-static enum attempt judge_refusal(struct sending *s)
+/* Only a line of the sequencer refuses.  A proxy may have passed the request on before it failed, or before
+ * it asked the standby. */
+static bool is_failure_of_path(const struct sending *s)
 {
-    if (has_code(s, "NO_AUTHORITY") || has_code(s, "HALTED")) return SERVER_FAILED;
-    const long status = s->servers.response.status;
-    const bool is_of_pool = has_code(s, "POOL_FULL") || has_code(s, "AUTHOR_FULL");
-    if (is_of_pool || (status < HTTP_SERVER_ERROR && status != HTTP_NOT_FOUND && !has_code(s, "UNAVAILABLE")))
-        return REFUSED;
-    s->in_doubt |= status >= HTTP_SERVER_ERROR;
-    return SERVER_FAILED;
+    const bool is_refusal = strcmp(ledger_answer_text(&s->servers, "state"), "refused") == 0;
+    return s->servers.response.status != HTTP_OK ||
+           (is_refusal &&
+            (has_code(s, "NO_AUTHORITY") || has_code(s, "HALTED") || has_code(s, "UNAVAILABLE")));
 }
 
 /* The first attempt does not wait, so that a conflict of nonces is seen at once. */
@@ -85,13 +87,13 @@ static enum attempt post_transaction(struct sending *s, struct dsdn_error *error
     const uint64_t left_s = s->in_doubt && end_ms > now_ms ? (end_ms - now_ms + 999) / 1000 : 0;
     (void)snprintf(path, sizeof path, "/transactions?timeout=%u",
                    left_s < WAIT_MAX_S ? (unsigned)left_s : WAIT_MAX_S);
-    const struct wanted_line wanted = {.member = "state", .last = s->in_doubt};
-    if (ledger_post(&s->servers, path, &s->bundle, &wanted, error)) {
+    const struct wanted_line wanted = {.member = "state", .last = s->in_doubt, .silent_ms = LINES_SILENT_MS};
+    if (ledger_post(&s->servers, path, &s->bundle, &wanted, error) || is_failure_of_path(s)) {
         s->in_doubt = true;
         return SERVER_FAILED;
     }
     const char *state = ledger_answer_text(&s->servers, "state");
-    if (s->servers.response.status != HTTP_OK || strcmp(state, "refused") == 0) return judge_refusal(s);
+    if (strcmp(state, "refused") == 0) return REFUSED;
     if (strcmp(state, "never") == 0) return NEVER;
     if (strcmp(state, "unknown") == 0) return s->in_doubt ? SERVER_FAILED : REFUSED;
     s->in_doubt = true;
@@ -130,6 +132,10 @@ static int sign_as_before(struct sending *s, struct dsdn_error *error)
     if (r->earlier_len >= DSDN_BUNDLE_LEN) {
         if (s->chooses_nonce) s->draft.nonce = dsdn_load64(r->earlier + DSDN_BUNDLE_AT_NONCE);
         if (s->chooses_expiry) s->draft.valid_until = dsdn_load64(r->earlier + DSDN_BUNDLE_AT_VALID_UNTIL);
+        /* Release 0.5.0 stored lists without the event Atomic. */
+        const bool lacks_marker = dsdn_load16(r->earlier + DSDN_BUNDLE_AT_EVENT_COUNT) == s->own_event_cnt;
+        if (lacks_marker && !s->request.atomic.on && s->draft.event_cnt > s->own_event_cnt)
+            free(s->draft.events[--s->draft.event_cnt].payload);
     }
     const int rc = sending_seal(s, error);
     if (rc) return rc;
@@ -202,8 +208,9 @@ int sending_submit(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = s->reference.earlier ? sign_as_before(s, error) : sign_anew(s, 0, error);
     if (rc) return rc;
     rc = attempt_until_answered(s, error);
-    if (rc && !s->in_doubt && reference) ledger_reference_forget(&s->reference);
-    if (!rc || !s->in_doubt || has_code(s, "MALFORMED")) return rc; /* no server would take it */
+    const bool is_malformed =
+        s->servers.response.status == HTTP_OK && has_code(s, "MALFORMED"); /* no server would take it */
+    if (!rc || !s->in_doubt || is_malformed) return rc;
     (void)snprintf(s->doubt, sizeof s->doubt, "%.*s", (int)sizeof s->doubt - 1, error->message);
     if (!reference) store_under_id(s);
     return DSDN_OK;

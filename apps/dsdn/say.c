@@ -21,7 +21,7 @@
 static struct {
     struct cli_list with;
     uint64_t nonce, valid_until, protocol;
-    bool atomic;
+    struct atomicity atomic;
 } own = {.nonce = 1};
 
 /* Whatever the path names, a pipe too, to its end. */
@@ -94,7 +94,7 @@ static int parse_events(const struct options *o, const struct dsdn_genesis *gene
     if (signing_request_is(text)) return dsdn_fail(error, DSDN_E_USAGE, "%s is a request; sign it with `dsdn approve`", o->input);
     int rc = dsdn_draft_read(d, version, text.bytes, text.len, error);
     if (rc) dsdn_error_at(error, o->input, DSDN_NO_OFFSET);
-    if (!rc && own.atomic) rc = dsdn_draft_make_atomic(d, error);
+    if (!rc) rc = ledger_choose_atomic(d, own.atomic, error);
     if (!rc && dsdn_zero32(d->genesis))
         rc = dsdn_fail(error, DSDN_E_USAGE, "%s contains events, not a draft, so --genesis is needed", o->input);
     return rc || d->catalogue->loaded ? rc : check_safety(o, genesis, d, error);
@@ -305,7 +305,8 @@ static const struct cli_option transaction_options[] = {
     {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), .words = "FILE", .doc = "the network's genesis file"},
     {"nonce", 0, CLI_NUMBER, "N", CLI_OWN(own, nonce), 1, UINT64_MAX,
      .doc = "the transaction's nonce; an author can use each only once (1)"},
-    {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic), .doc = "on a ledger: apply all of the events, or none"},
+    {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic.on), .doc = "on a ledger: apply all of the events, or none (the default for a list)"},
+    {"no-atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic.off), .doc = "on a ledger: let each event of a list count by itself"},
     {"valid-until", 0, CLI_NUMBER, "MS", CLI_OWN(own, valid_until), 0, UINT64_MAX,
      .doc = "expiry of the transaction, in milliseconds since 1970 (0: never)"},
     {.name = NULL}};

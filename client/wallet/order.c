@@ -2,6 +2,7 @@
 #include "client/wallet/plan.h"
 
 #include "client/operator/operator.h"
+#include "client/wallet/reference.h"
 #include "log/hash.h"
 #include "log/text/number.h"
 #include "log/typed.h"
@@ -72,7 +73,12 @@ int wallet_read(const struct wallet_request *r, struct wallet_order *order, stru
     uint16_t bps = 0;
     int rc = DSDN_OK;
     *order = (struct wallet_order){.request = *r};
-    if (r->reference) dsdn_sha256(r->reference, strlen(r->reference), order->reference);
+    if (r->reference) {
+        struct dsdn_view trimmed;
+        rc = reference_trim(r->reference, &trimmed, error);
+        if (rc) return rc;
+        dsdn_sha256(trimmed.bytes, trimmed.len, order->reference);
+    }
     switch (r->kind) {
     case PREVIEW_PAY: rc = address_parse("the recipient", r->target, order->target, error); break;
     case PREVIEW_NODE_STAKE:

@@ -339,12 +339,22 @@ static int plan_bump(struct wallet *w, const char *id, struct wallet_plan *plan,
 
 /* ---- the commands ---- */
 
+/* Release 0.5.0 stored a payment under its reference as that was typed. */
+static void keep_untrimmed_reference(const struct wallet *w, struct wallet_order *order)
+{
+    uint8_t untrimmed[32];
+    dsdn_sha256(order->request.reference, strlen(order->request.reference), untrimmed);
+    for (size_t i = 0; i < w->box.cnt; i++)
+        if (w->box.entries[i].state != OUTBOX_ENDED && dsdn_equal32(w->box.entries[i].reference, untrimmed)) memcpy(order->reference, untrimmed, 32);
+}
+
 /* *done: as for find_done, and there is no plan. */
 static int plan_order(struct wallet *w, struct wallet_order *order, struct wallet_plan *plan, struct terms *terms, bool *done, struct dsdn_error *error)
 {
     const struct dsdn *a = w->a;
     int rc = wallet_resolve(state_of(w), a->key.public_key, order, error);
     if (rc) return rc;
+    if (order->request.reference) keep_untrimmed_reference(w, order);
     wallet_intent(order, w->intent);
     memcpy(w->reference, order->reference, 32);
     if (order->amount.value || order->amount.unit == AMOUNT_ALL) rc = find_done(w, done, error); /* the other events change nothing twice */

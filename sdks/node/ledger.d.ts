@@ -117,14 +117,17 @@ export interface SubmitOptions {
   /** With 'preconfirmed', the call ends at the sequencer's promise if it gives one. */
   wait?: State;
 }
-export interface SendOptions extends SubmitOptions { atomic?: boolean }
+export interface SendOptions extends SubmitOptions {
+  /** With false, each event of a list counts by itself. */
+  atomic?: boolean;
+}
 export interface ReadOptions {
   /** With 'preconfirmed', the answer includes this client's preconfirmed transactions. */
   state?: State;
 }
 export interface PrepareOptions {
   atomic?: boolean;
-  /** The least number of seconds for which it is valid, or Infinity; 1,200 by default. */
+  /** The least number of seconds for which it is valid, or Infinity; a day by default. */
   expiresIn?: number;
 }
 export interface Selection {
@@ -176,7 +179,7 @@ export interface Ledger {
   prepare(key: Key, events: Event | Event[], options?: PrepareOptions): Promise<Transaction>;
   /** Submits a signed transaction and waits for its outcome.  It counts once, however often and whenever this is called. */
   submit(transaction: Stored, options?: SubmitOptions): Promise<Sent>;
-  /** Waits until the transaction is on Celestia as it was promised, and fails otherwise. */
+  /** Waits until the transaction is on Celestia as it was promised.  Fails otherwise, and for a rejection. */
   confirm(preconfirmation: Preconfirmation): Promise<Sent>;
   /** Makes the bytes for POST /bundles, without a request. */
   sign(key: Key, events: Event | Event[], terms: {nonce: number; validUntil?: number; atomic?: boolean}): Promise<Transaction>;

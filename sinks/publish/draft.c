@@ -330,6 +330,7 @@ int dsdn_draft_read(struct dsdn_draft *d, uint64_t protocol, const void *text, s
     int rc = dsdn_json_load(&document, text, len, error);
     if (rc) return rc;
     const json_t *events = json_object_get(document.root, "events");
+    d->was_list = json_is_array(document.root);
     if (events) rc = read_head(d, document.root, error);
     else events = document.root;
     bool single = !json_is_array(events);

@@ -31,6 +31,7 @@ struct dsdn_draft {
         uint32_t len;
     } *events;
     uint32_t event_cnt;
+    bool was_list; /* it was read from an array of events, and not from a draft */
 };
 
 /* dsdn_draft_read reads a draft; or one event, or an array of them: genesis, author, nonce and valid_until are then those

@@ -245,6 +245,7 @@ static const struct field fields[] = {
     OWN("nonce", CLI_NUMBER, 1, UINT64_MAX),
     PLAIN("unsafe DSDN_UNSAFE", unsafe),
     OWN("atomic", CLI_FLAG, 0, 0),
+    OWN("no-atomic", CLI_FLAG, 0, 0),
     OWN("direct", CLI_FLAG, 0, 0),
     OWN("valid-until", CLI_NUMBER, 0, UINT64_MAX),
     PARSED("protocol"),

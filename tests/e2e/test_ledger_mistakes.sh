@@ -115,7 +115,7 @@ why_event() { # TYPE: the last one
 }
 
 check_undo() {
-    send 3 "$(joined 1), $(paid 1 9 300), $(joined 2)"
+    send 3 "$(joined 1), $(paid 1 9 300), $(joined 2)" --no-atomic
     send 3 "$(paid 1 2 50), $(joined 3), $(paid 1 9 1)" --atomic
     says "no event of the transaction was applied"
     says NO_MEMBER

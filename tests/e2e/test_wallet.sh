@@ -66,6 +66,7 @@ cp out receipt
 holds '.balance == .balance_after and .transaction.status == "applied"' dsdn pay "$bob" 2 --reference bill-1 --yes --json
 id=$(jq -r .details.transaction.id out) fee=$(jq -r .details.fee out)
 holds ".repeated and .transaction.id == \"$id\"" dsdn pay "$bob" 2 --reference bill-1 --yes --json
+holds ".repeated and .transaction.id == \"$id\"" dsdn pay "$bob" 2 --reference $' bill-1\r' --yes --json
 refuses 1 "another recipient or amount" dsdn pay "$bob" 3 --reference bill-1 --yes
 until_says "\"id\":\"$id\"" stream
 stop listener

@@ -10,6 +10,8 @@ import {binary, toHex} from './encoding.js';
 import {invalid} from './errors.js';
 import {seal} from './signing.js';
 
+/** A promise can lapse in an outage of about an hour, and its transaction must still be able to run then. */
+export const PROMISED_LIFETIME_MS = 86400000;
 const GAP_MAX = 4096;
 const EXPIRY_SPREAD_MS = 1 << 20;
 const LIFETIME_MAX_MS = 1000 * 365 * 86400000; // stands for Infinity, and leaves room for the random part

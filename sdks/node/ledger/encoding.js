@@ -136,6 +136,6 @@ export function encodeEvents(schema, events, atomic) {
   });
   if (!frames.length) throw invalid('a transaction', 'needs an event');
   if (!atomic) return frames;
-  if (!schema.atomic) throw invalid('an atomic transaction', 'needs a ledger that records its rules');
+  if (!schema.atomic) throw invalid('an atomic transaction', 'needs a ledger that records its rules; to let each event count by itself, pass atomic: false');
   return [...frames, frame(schema.atomic, {reserved: 0})];
 }

@@ -22,10 +22,10 @@ export class LedgerError extends Error {
 /** @param {string} place @param {string} problem */
 export const invalid = (place, problem) => new LedgerError('INVALID', `${place} ${problem}`);
 
-/** @param {any} answer */
-export function refusal(answer) {
+/** @param {any} answer @param {number} [status] */
+export function refusal(answer, status = 200) {
   const {code, message} = answer ?? {};
-  return new LedgerError(code ?? 'MALFORMED', message ?? "the server is not a ledger's sequencer");
+  return new LedgerError(code ?? 'MALFORMED', message ?? `the answer (HTTP status ${status}) is not that of a ledger's sequencer`);
 }
 
 /** Every call passes its options through here, because a misspelt one must not turn a check off or select other rows.

@@ -2,7 +2,7 @@
 
 /** @import * as api from '../ledger.js' */
 /** @import {Event, KeyColumn, Row, Schema} from '../ledger.js' */
-import {Authors} from './authors.js';
+import {Authors, PROMISED_LIFETIME_MS} from './authors.js';
 import {encodeEvents} from './encoding.js';
 import {LedgerError, flag, invalid, isPreconfirmed, known, refusal} from './errors.js';
 import {Outbox} from './outbox.js';
@@ -13,10 +13,12 @@ import {Key, isSigned, seal, unseal} from './signing.js';
 import {Streams} from './streams.js';
 
 const PAGE_ROWS_MAX = 1000;
-const EXPIRES_IN_S = 1200;
 
 /** @param {unknown} state @returns {Record<string, string>} */
 const stateQuery = (state) => (isPreconfirmed(state, 'state') ? {state: 'preconfirmed'} : {});
+
+/** @param {Event | Event[]} events @param {unknown} atomic The option. */
+const isAtomic = (events, atomic) => flag(atomic ?? (Array.isArray(events) && events.length > 1), 'atomic');
 
 /** @param {api.Stamp} answer @returns {api.Source} */
 const sourceOf = ({preconfirmed, cursor, next}) => ({state: preconfirmed ? 'preconfirmed' : 'included', cursor, next});
@@ -43,15 +45,15 @@ class Ledger {
   /** @param {api.Key} key @param {Event | Event[]} events @param {{nonce: number, validUntil?: number, atomic?: boolean}} terms */
   async sign(key, events, terms) {
     const {validUntil = 0, atomic} = known(terms, ['nonce', 'validUntil', 'atomic']);
-    return seal(this.schema.genesis, key, encodeEvents(this.schema, events, flag(atomic, 'atomic')), terms?.nonce, validUntil);
+    return seal(this.schema.genesis, key, encodeEvents(this.schema, events, isAtomic(events, atomic)), terms?.nonce, validUntil);
   }
 
   /** @param {api.Key} key @param {Event | Event[]} events @param {api.PrepareOptions} [options] */
   async prepare(key, events, options) {
-    const {atomic, expiresIn = EXPIRES_IN_S} = known(options, ['atomic', 'expiresIn']);
+    const {atomic, expiresIn = PROMISED_LIFETIME_MS / 1000} = known(options, ['atomic', 'expiresIn']);
     if (typeof expiresIn !== 'number' || !(expiresIn >= 1)) throw invalid('expiresIn', 'must be at least 1 second, or Infinity');
     const author = this.#authors.ofKey(key);
-    return this.#withFrames(events, flag(atomic, 'atomic'), (frames) => this.#authors.prepare(author, key, frames, 1000 * expiresIn));
+    return this.#withFrames(events, isAtomic(events, atomic), (frames) => this.#authors.prepare(author, key, frames, 1000 * expiresIn));
   }
 
   /** @param {api.Stored} stored @param {api.SubmitOptions} [options] */
@@ -69,7 +71,7 @@ class Ledger {
   async send(key, events, options) {
     const {atomic, wait} = known(options, ['atomic', 'wait']), early = isPreconfirmed(wait, 'wait');
     const author = this.#authors.ofKey(key);
-    return this.#withFrames(events, flag(atomic, 'atomic'), (frames) => this.#outbox.send(author, key, frames, early));
+    return this.#withFrames(events, isAtomic(events, atomic), (frames) => this.#outbox.send(author, key, frames, early));
   }
 
   /** @param {api.Preconfirmation} preconfirmation @param {object} [options] */

@@ -11,7 +11,7 @@ import {refusal} from './errors.js';
 import {post} from './posting.js';
 import {mayPass, nextTurn, readAnswer, readLines} from './servers.js';
 
-const ANSWERS_SILENT_MS = 12000; // the response has a line every 5 seconds
+const ANSWERS_SILENT_MS = 12000; // the response begins at once, and has a line every 5 seconds
 const SERVER_WAIT_MAX_S = 3600;
 const UNSETTLED = ['preconfirmed', 'included'];
 
@@ -31,19 +31,12 @@ const UNSETTLED = ['preconfirmed', 'included'];
 
 /** @typedef {{line: (line: Line) => void, failure: (failure: unknown) => void}} Listener */
 
-/** The server has failed before it could accept anything of the request. */
-class NothingAccepted extends Error {}
-
-/** A browser does not tell a refused connection from a broken one.  @param {any} failure */
-export const hadNoEffect = (failure) => failure instanceof NothingAccepted || failure.code === 'WRONG_GENESIS' || failure.cause?.code === 'ECONNREFUSED';
-
-/** Turns the refusal of a whole request into lines, or throws if another attempt may succeed.
- * @param {api.Transaction[]} transactions @param {number} status @param {any} answer @returns {Line[]} */
+/** Turns the ledger's refusal of a whole request into lines.  Any other answer is a failure of the path, and says nothing about them.
+ * @param {api.Transaction[]} transactions @param {number} status @param {any} answer Null unless it is the ledger's.  @returns {Line[]} */
 function refuseAll(transactions, status, answer) {
-  const {code, message} = answer?.code ? answer : {code: status === 413 ? 'TOO_LARGE' : undefined, message: `HTTP status ${status}`};
-  if (code === 'NO_AUTHORITY' || code === 'HALTED' || status === 404) throw new NothingAccepted(message);
-  if (mayPass(status) || status < 400) throw new Error(message);
-  return transactions.map(({id}) => ({id, state: 'refused', code: code ?? refusal(null).code, message}));
+  const {code, message = `HTTP status ${status}`} = answer ?? {};
+  if (!code || mayPass(status) || status < 400 || status === 404) throw new Error(message);
+  return transactions.map(({id}) => ({id, state: 'refused', code, message}));
 }
 
 /** One response stays open for the answers, and later requests join it.  So any number of calls needs two connections. */
@@ -72,7 +65,7 @@ export class Link {
   /** @param {api.Transaction[]} transactions @param {boolean} preconfirm Whether to ask for preconfirmations too.  @returns {Promise<Line[]>} */
   async post(transactions, preconfirm) {
     const connection = new AbortController(), joined = this.#open;
-    const timer = setTimeout(() => connection.abort(), this.#servers.attemptMs);
+    const timer = setTimeout(() => connection.abort(), Math.min(this.#servers.attemptMs, ANSWERS_SILENT_MS));
     const timeout = String(Math.min(Math.ceil(this.#servers.timeoutMs / 1000) + 1, SERVER_WAIT_MAX_S));
     const query = new URLSearchParams({timeout, ...(preconfirm && {preconfirm: 'true'}), ...(joined && {join: joined.token})});
     const body = join(transactions.map(({bytes}) => bytes));
@@ -81,8 +74,8 @@ export class Link {
     try {
       const response = await post(`${this.url}/transactions?${query}`, body, connection.signal, preconfirm);
       const answer = response.status === 200 ? null : await readAnswer(response);
-      this.#servers.identify(this.url, response);
-      if (response.status !== 200 || !response.body) return refuseAll(transactions, response.status, answer);
+      const {genesis} = this.#servers.identify(this.url, response);
+      if (response.status !== 200 || !response.body) return refuseAll(transactions, response.status, genesis ? answer : null);
       return await this.#readFirstLines(transactions, this.#lines(response.body, connection), connection, joined);
     } finally {
       clearTimeout(timer);

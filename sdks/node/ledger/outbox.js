@@ -4,8 +4,9 @@
 // into one request at a time, so each key's transactions reach the pool in order.  When a server fails, everything in flight returns to
 // the queue, and goes to the next server in the order of its nonces.  That matters because a nonce 64 below the highest is dead.
 //
-// Events count once, because of one rule: a call is in doubt from the moment that its bytes may have been accepted anywhere, and it is
-// then signed again only after a server has said "never".  A stored transaction is always in doubt, and has no key to sign with.
+// Events count once, because of one rule: a call is in doubt once its bytes have left, unless the sequencer answers that very request with
+// a refusal.  It is then signed again only after a server has said "never".  A standby's refusal is not enough, because a proxy may have
+// tried the sequencer first.  A stored transaction is always in doubt, and has no key to sign with.
 //
 // A preconfirmation answers the caller, but does not end the call.  That goes on like a stored transaction until it is on Celestia.  So if
 // the promise is not kept, the same bytes are submitted again, before the key's later ones, and the events are never signed again.
@@ -15,8 +16,9 @@
 /** @import {Line} from './links.js' */
 /** @import {Preconfirmations} from './preconfirmations.js' */
 /** @import {Servers} from './servers.js' */
+import {PROMISED_LIFETIME_MS} from './authors.js';
 import {LedgerError} from './errors.js';
-import {Link, hadNoEffect} from './links.js';
+import {Link} from './links.js';
 import {describe, nextTurn, pauseMs} from './servers.js';
 
 const REQUEST_CALLS_MAX = 1024;
@@ -275,8 +277,8 @@ export class Outbox {
     const since = Math.min(...calls.map((call) => this.#startOf(call)));
     const earlierLink = this.#link;
     try {
+      if (!this.#link) await this.#servers.findSequencer(since);
       await this.#sign(calls, since);
-      if (!this.#link && !this.#servers.isAnswering) await this.#servers.get('/ledger', {}, {anyAge: true, since});
     } catch (failure) {
       return this.#handleSilence(calls, /** @type {LedgerError} */ (failure));
     }
@@ -290,7 +292,6 @@ export class Outbox {
       const lines = await link.post(transactions, signed.some(wantsPreconfirmation));
       if (link === this.#link) this.#handleFirstLines(signed, lines);
     } catch (failure) {
-      if (hadNoEffect(failure) && link === this.#link) for (const call of [...this.#posting]) this.#requeue(call);
       this.#leave(link, failure);
     }
   }
@@ -303,7 +304,8 @@ export class Outbox {
     await Promise.all(unsigned.map(async (call) => {
       const {author} = call.lane;
       if (call.inDoubt || !call.unsigned) throw new Error('a transaction that may have been accepted was about to be signed again');
-      const sealed = this.#authors.sign(author, call.unsigned.key, call.unsigned.frames, this.#servers.timeoutMs);
+      const lifetimeMs = Math.max(this.#servers.timeoutMs, call.early ? PROMISED_LIFETIME_MS : 0);
+      const sealed = this.#authors.sign(author, call.unsigned.key, call.unsigned.frames, lifetimeMs);
       call.nonce = author.nonce;
       call.generation = author.generation;
       call.transaction = await sealed.catch((failure) => {
@@ -395,6 +397,7 @@ export class Outbox {
         if (!this.#inFlight.has(line.id)) break;
         if (this.#isServerTrouble(call, line)) {
           trouble = line;
+          doubt(call);
           this.#requeue(call);
         } else {
           this.#handleLine(call, line);
@@ -518,8 +521,8 @@ export class Outbox {
   }
 
   /** @param {Call} call @param {Line} line */
-  #refused({inDoubt, transaction}, {code = 'MALFORMED', message = ''}) {
-    return new LedgerError(code, message, {outcome: 'refused', ...(inDoubt && transaction && {id: transaction.id, transaction})});
+  #refused({transaction}, {code = 'MALFORMED', message = ''}) {
+    return new LedgerError(code, message, {outcome: 'refused', ...(transaction && {id: transaction.id, transaction})});
   }
 
   /** @param {Call} call @param {string} reason */

@@ -105,6 +105,8 @@ export class Preconfirmations {
     }
     if (!line.included_height) throw new LedgerError('OUTCOME_UNKNOWN', `the server does not say when transaction ${id} reached Celestia`, {id, outcome: 'unknown'});
     if (line.included_height > preconfirmation.by_height) throw notKept(`reached Celestia at height ${line.included_height}, after ${preconfirmation.by_height}`);
+    const {rejected_events: rejected, code = '', message = '', event} = line;
+    if (rejected) throw new LedgerError(code, message, {id, event, outcome: 'rejected', state: 'included'});
     return {id, sequence: preconfirmation.sequence, state: 'included'};
   }
 

@@ -9,6 +9,8 @@ import {LedgerError, refusal} from './errors.js';
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 2000;
 const SILENT_MS = 45000; // the stream has a line every 15 seconds
+const STREAM_START_MS = 12000; // then the next server is tried
+const SHARE_OF_TIMEOUT = 60; // a server is asked alone for this share of the timeout: by default, for two seconds
 const HEARTBEAT = ': state ';
 const MESSAGE = 'data: ';
 const TOO_OLD = 'is no ledger server of release 0.5.0 or later: upgrade it, or let its proxy pass the header x-dsdn-state';
@@ -64,6 +66,8 @@ function isBehind({cursor, next, height = 0}, seen) {
 
 /** @typedef {{sequence: number, bundle: number}} Place Of a transaction. */
 
+/** @typedef {{path: string, query: Record<string, string>, seen?: Stamp, anyAge?: boolean, promised?: Place | false}} Request */
+
 /** Whether the state of an answer lacks that place.  @param {api.Stamp} answer @param {Place} place */
 function lacks({next, preconfirmed}, {sequence, bundle}) {
   const {sequence: open = next, bundles = 0} = preconfirmed ?? {};
@@ -76,14 +80,17 @@ class WrongServer extends LedgerError {}
 /** Some caches ignore Cache-Control, so no URL is used twice.  @param {string} path @param {Record<string, string>} query */
 const uncached = (path, query) => `${path}?${new URLSearchParams({...query, _: Math.random().toString(36).slice(2)})}`;
 
-/** Repeats requests while a server restarts, is busy or is behind, at each of the URLs in turn. */
+/** Repeats requests while a server restarts, is busy or is behind, at each of the URLs in turn.  If one is silent, all are asked at once.
+ * Asking all from the start would double the load of every read. */
 export class Servers {
   /** @type {Stamp | undefined} The newest state that any server has shown. */
   #newest;
   /** @type {Place | undefined} The last one that was promised to this client. */
   #promised;
-  /** @type {Set<string>} */
+  /** @type {Set<string>} Those that have answered since they last failed, and so are known to have this ledger. */
   #answering = new Set();
+  /** @type {Set<string>} Those that have said last that they do not sign. */
+  #standbys = new Set();
   /** @type {number | undefined} The time of the server that answered last, less performance.now(). */
   #clockOffset;
 
@@ -111,11 +118,6 @@ export class Servers {
     return this.#newest?.height ?? 0;
   }
 
-  /** Whether the server in use has answered since it last failed, so that it is known to have this ledger. */
-  get isAnswering() {
-    return this.#answering.has(this.url);
-  }
-
   /** Goes on to the next URL.  @param {string} url */
   leave(url) {
     this.#answering.delete(url);
@@ -129,6 +131,8 @@ export class Servers {
     this.#check(stamp, {anyAge: true});
     if (!stamp.api) throw new WrongServer('UNSUPPORTED', `${url} ${TOO_OLD}`);
     this.#answering.add(url);
+    if (stamp.no_preconfirmations === 'NOT_SEQUENCER') this.#standbys.add(url);
+    else this.#standbys.delete(url);
     if (stamp.now_ms) this.#clockOffset = stamp.now_ms - performance.now();
     return stamp;
   }
@@ -173,7 +177,54 @@ export class Servers {
    * @param {string} url @param {Response} response @param {any} answer @param {{seen?: Stamp, anyAge?: boolean}} needs */
   #admit(url, response, answer, {seen, anyAge}) {
     this.#check(this.identify(url, response), {seen, anyAge: anyAge && response.ok});
-    if (mayPass(response.status)) throw new Error(refusal(answer).message);
+    if (mayPass(response.status)) throw new Error(answer?.message ?? `HTTP status ${response.status}`);
+  }
+
+  /** @param {string} url @param {Request} request @param {AbortSignal} signal */
+  async #ask(url, {path, query, seen, anyAge, promised}, signal) {
+    const response = await fetch(url + uncached(path, query), {signal});
+    const answer = await readAnswer(response);
+    this.#admit(url, response, answer, {seen, anyAge});
+    if (promised && response.ok && lacks(answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
+    return {url, response, answer};
+  }
+
+  /** Asks that server, and the others too if it is silent.  The first that answers is used from then on.  Fails as that server does.
+   * @param {string} url @param {Request} request */
+  async #askAny(url, request) {
+    const all = new AbortController(), end = setTimeout(() => all.abort(new Error('no answer came in time')), this.attemptMs);
+    let patience;
+    try {
+      const reply = await new Promise((resolve, reject) => {
+        this.#ask(url, request, all.signal).then(resolve, reject);
+        patience = setTimeout(() => {
+          for (const other of this.urls) if (other !== url) this.#ask(other, request, all.signal).then(resolve, () => {});
+        }, this.timeoutMs / SHARE_OF_TIMEOUT);
+      });
+      if (reply.url === url) return reply;
+      this.#answering.delete(url);
+      this.url = reply.url;
+      return reply;
+    } finally {
+      clearTimeout(end);
+      clearTimeout(patience);
+      if (this.urls.length > 1) all.abort();
+    }
+  }
+
+  /** Makes `url` that of a server which answers, and of the sequencer if that does.  A standby still knows outcomes.
+   * @param {number} since When the timeout began. */
+  async findSequencer(since) {
+    if (!this.#answering.has(this.url)) await this.get('/ledger', {}, {anyAge: true, since});
+    if (!this.#standbys.has(this.url)) return;
+    const all = new AbortController(), end = setTimeout(() => all.abort(), this.timeoutMs / SHARE_OF_TIMEOUT);
+    this.url = await Promise.any(this.urls.map(async (url) => {
+      await this.#ask(url, {path: '/ledger', query: {}, anyAge: true}, all.signal);
+      if (!this.#answering.has(url) || this.#standbys.has(url)) throw new Error('it is not the sequencer');
+      return url;
+    })).catch(() => this.url);
+    clearTimeout(end);
+    all.abort();
   }
 
   /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.
@@ -184,15 +235,12 @@ export class Servers {
       const {url} = this;
       let response, answer;
       try {
-        response = await fetch(url + uncached(path, query), {signal: AbortSignal.timeout(this.attemptMs)});
-        answer = await readAnswer(response);
-        this.#admit(url, response, answer, {seen, anyAge});
-        if (promised && response.ok && lacks(answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
+        ({response, answer} = await this.#askAny(url, {path, query, seen, anyAge, promised}));
       } catch (failure) {
         await this.#recover(url, failure, attempts);
         continue;
       }
-      if (!response.ok || !answer) throw refusal(answer);
+      if (!response.ok || !answer) throw refusal(answer, response.status);
       return answer;
     }
   }
@@ -204,12 +252,12 @@ export class Servers {
     let seen = this.#newest, checked = false;
     signal?.addEventListener('abort', cutOff);
     try {
-      const timer = setTimeout(cutOff, this.attemptMs);
+      const timer = setTimeout(cutOff, this.urls.length > 1 ? Math.min(this.attemptMs, STREAM_START_MS) : this.attemptMs);
       const response = await fetch(url + uncached('/changes', query), {signal: connection.signal}).finally(() => clearTimeout(timer));
       if (!response.ok || !response.body) {
         const answer = await response.json().catch(() => null);
         this.#admit(url, response, answer, {seen});
-        throw refusal(answer);
+        throw refusal(answer, response.status);
       }
       const stamp = this.identify(url, response);
       for await (const lines of readLines(response.body, cutOff, SILENT_MS)) {

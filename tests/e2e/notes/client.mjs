@@ -31,7 +31,7 @@ async function tour(module, url, topic, samples) {
     if (code !== 'INVALID' || !message.includes(name)) seen.accepted.push([name, value]);
   }
 
-  const {code, event} = await failure(ledger.send(key, [written(0), {type: 'Erased', payload: {topic, number: 1}}], {atomic: true}));
+  const {code, event} = await failure(ledger.send(key, [written(0), {type: 'Erased', payload: {topic, number: 1}}]));
   seen.atomic = [code, event, await ledger.row('note', [topic, 0])];
   const sameKey = await Key.fromSeed(`${key.seed}\n`);
   await Promise.all([1, 2, 3].flatMap(() => [ledger.send(key, written(0)), other.send(sameKey, written(0))]));
@@ -86,6 +86,11 @@ async function waitsForCelestia(ledger, key) {
   const {state, preconfirmation} = await ledger.send(key, written('patient'), {wait: 'preconfirmed'});
   const reading = await ledger.read('note', ['patient', 0], {state: 'preconfirmed'});
   assert.deepEqual([state, preconfirmation, reading.state, Boolean(reading.row)], ['included', undefined, 'included', true]);
+}
+
+async function countsEventsSinglyIfAsked(ledger, key) {
+  await assert.rejects(ledger.send(key, [written('singly'), erased('absent')], {atomic: false}), {code: 'NO_NOTE', event: 1});
+  assert.equal((await ledger.row('note', ['singly', 0])).count, '1');
 }
 
 async function refusesMistakes(ledger, key) {
@@ -143,7 +148,7 @@ async function sharesStream(ledger, key) {
 async function inNode() {
   assert.deepEqual(await tour(localModule, url, 'a/b %41+&é', samples), expected);
   const ledger = await connect(url);
-  for (const part of [refusesMistakes, waitsForCelestia, keepsOrder, sharesRequests, sharesStream]) await part(ledger, await Key.generate());
+  for (const part of [refusesMistakes, countsEventsSinglyIfAsked, waitsForCelestia, keepsOrder, sharesRequests, sharesStream]) await part(ledger, await Key.generate());
 }
 
 /** The page has another origin than the sequencer. */
@@ -188,7 +193,8 @@ async function scripted() {
   await assert.rejects(sign({a: 1, c: 1}), /E.b is missing/);
 
   for (const release of ['0.3.0', '0.4.0']) await assert.rejects(connect(`${url}/${release}`), {code: 'UNSUPPORTED', message: /0\.5\.0 or later/});
-  const both = await connect([`${url}/a`, `${url}/b`]), readsGood = async () => assert.equal((await both.row('t', 1)).v, 'good');
+  const patient = {timeout: 36000}; // so that no slow answer makes a client ask all servers
+  const both = await connect([`${url}/a`, `${url}/b`], patient), readsGood = async () => assert.equal((await both.row('t', 1)).v, 'good');
   await readsGood();
   await assert.rejects(both.row('t', 1), {code: 'WRONG_GENESIS'});
   assert.equal((await both.send(key, event)).sequence, 4);
@@ -197,12 +203,18 @@ async function scripted() {
   assert.equal((await both.subscribe({cursor: '4b'}).next()).value.cursor, '5b');
   await readsGood();
 
-  const current = await connect([`${url}/c`, `${url}/d`]), stored = await ledger.sign(key, {type: 'E', payload: {a: 1}}, {nonce: 9});
+  const current = await connect([`${url}/c`, `${url}/d`], patient), stored = await ledger.sign(key, {type: 'E', payload: {a: 1}}, {nonce: 9});
   assert.equal((await current.send(key, event)).sequence, 2);
-  await assert.rejects(current.send(key, event), {code: 'POOL_FULL', outcome: 'refused', id: undefined});
+  await assert.rejects(current.send(key, event), ({code, outcome, id, transaction}) => code === 'POOL_FULL' && outcome === 'refused' && id === transaction.id);
   await assert.rejects(current.submit(stored), {code: 'POOL_FULL', outcome: 'refused'});
   await assert.rejects(current.submit(stored), {code: 'OUTCOME_UNKNOWN', outcome: 'unknown'});
   assert.equal((await current.submit(stored)).sequence, 2);
+
+  const proxied = await connect(`${url}/e`);
+  for (let i = 0; i < 2; i++) assert.equal((await proxied.send(key, event)).sequence, 2);
+
+  assert.equal((await (await connect([`${url}/silent`, `${url}/f`], {timeout: 60})).row('t', 1)).v, 'good');
+  assert.equal((await (await connect([`${url}/standby`, `${url}/f`], patient)).send(key, event)).sequence, 2);
 }
 
 await {node: inNode, browser: inBrowser, scripted}[mode]();

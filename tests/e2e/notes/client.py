@@ -9,6 +9,7 @@ import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from http.client import HTTPConnection
 from pathlib import Path
 from unittest import mock
 from urllib.parse import quote
@@ -74,7 +75,7 @@ def outcomes():
     confirmed = ledger.send(key, [written("both"), written("both")], atomic=True)
     failed = fails("NO_NOTE", ledger.send, key, [written("neither"), erased("absent")], atomic=True)
     assert failed.event == 1 and ledger.row("note", ["neither", 0]) is None
-    assert fails("NO_NOTE", ledger.send, key, [erased("absent"), written("one")]).event == 0
+    assert fails("NO_NOTE", ledger.send, key, [erased("absent"), written("one")], atomic=False).event == 0
     assert [ledger.row("note", [topic, 0])["count"] for topic in ("both", "one")] == ["2", "1"]
     rival.call(sys.argv[3], "devnet.Produce", 25)
     expected = {confirmed.id: (b"event: tx_confirmed\n", None), failed.id: (b"event: tx_failed\n", "NO_NOTE")}
@@ -93,13 +94,13 @@ def one_key_in_two_programs():
 @contextmanager
 def requests_made():
     """Gives a list that gets the URL and the response of each request."""
-    made, urlopen = [], urllib.request.urlopen
+    made, plain_open = [], urllib.request.OpenerDirector.open
 
-    def noting(request, **options):
-        made.append((request.full_url, urlopen(request, **options)))
+    def noting(opener, request, **options):
+        made.append((request.full_url, plain_open(opener, request, **options)))
         return made[-1][1]
 
-    with mock.patch("urllib.request.urlopen", noting):
+    with mock.patch("urllib.request.OpenerDirector.open", noting):
         yield made
 
 
@@ -119,7 +120,7 @@ def stored_transactions():
         fails("INVALID", ledger.submit, wrong)
     assert ledger.row("note", ["stored", 0])["count"] == "1"
 
-    for options, least_s, most_s in ({}, 1200, 2249), ({"expires_in": 30}, 30, 60), ({"expires_in": math.inf}, 10**10, 10**11):
+    for options, least_s, most_s in ({}, 86400, 87449), ({"expires_in": 30}, 30, 60), ({"expires_in": math.inf}, 10**10, 10**11):
         before, prepared, after = get("/ledger")["now_ms"], ledger.prepare(payer, written("unsent"), **options), get("/ledger")["now_ms"]
         assert before + 1000 * (least_s - 20) <= int.from_bytes(prepared.bytes[42:50], "little") <= after + 1000 * (most_s + 1)
     for options in {"expires_in": 0}, {"expires_in": "60"}, {"atomic": "false"}:
@@ -148,6 +149,20 @@ def calls_share_requests():
     assert sum("/nonce/" in asked for asked, _ in made) == 1 and len(made) <= 10 + calling_s / 0.01, made
     child = os.fork() or os._exit(not ledger.send(payer, written("crowd")))
     assert os.waitpid(child, 0)[1] == 0 and ledger.row("note", ["crowd", 0])["count"] == "301"
+
+
+def a_list_is_atomic_unless_asked():
+    events = [written("list"), erased("absent")]
+    assert fails("NO_NOTE", ledger.send, key, events).event == 1 and ledger.row("note", ["list", 0]) is None
+    assert fails("NO_NOTE", ledger.send, key, events, atomic=False).event == 1 and ledger.row("note", ["list", 0])["count"] == "1"
+
+
+def connections_are_kept():
+    with mock.patch.object(HTTPConnection, "connect", autospec=True, side_effect=HTTPConnection.connect) as dialled:
+        client = connect(url, timeout=patience)
+        for _ in range(20):
+            assert client.row("note", ["absent", 0]) is None
+    assert dialled.call_count == 1
 
 
 def selections_share_a_stream():
@@ -269,7 +284,9 @@ def rollback():
 
 
 def sending():
-    for part in stored_transactions, waits_for_celestia, calls_share_requests, calls_keep_their_order, selections_share_a_stream:
+    for part in stored_transactions, a_list_is_atomic_unless_asked, connections_are_kept:
+        part()
+    for part in waits_for_celestia, calls_share_requests, calls_keep_their_order, selections_share_a_stream:
         part()
 
 
@@ -328,7 +345,8 @@ def scripted():
 
     for release in "0.3.0", "0.4.0":
         assert "0.5.0 or later" in fails("UNSUPPORTED", connect, f"{url}/{release}").message
-    both, good = connect([url + "/a", url + "/b"]), {"v": "good"}
+    patient = {"timeout": 36000}  # so that no slow answer makes a client ask all servers
+    both, good = connect([url + "/a", url + "/b"], **patient), {"v": "good"}
     assert both.row("t", 1) == good
     fails("WRONG_GENESIS", both.row, "t", 1)
     assert both.send(key, event).sequence == 4
@@ -336,12 +354,18 @@ def scripted():
     assert next(both.subscribe(cursor="4b"))["cursor"] == "5b"
     assert both.row("t", 1) == good
 
-    both, stored = connect([url + "/c", url + "/d"]), ledger.sign(key, {"type": "E", "payload": {"a": 1}}, nonce=9)
+    both, stored = connect([url + "/c", url + "/d"], **patient), ledger.sign(key, {"type": "E", "payload": {"a": 1}}, nonce=9)
     assert both.send(key, event).sequence == 2
     failure = fails("POOL_FULL", both.send, key, event)
-    assert (failure.outcome, failure.id) == ("refused", None)
+    assert (failure.outcome, failure.id) == ("refused", failure.transaction.id)
     assert [fails(code, both.submit, stored).outcome for code in ("POOL_FULL", "OUTCOME_UNKNOWN")] == ["refused", "unknown"]
     assert both.submit(stored).sequence == 2
+
+    proxied = connect(url + "/e")
+    assert [proxied.send(key, event).sequence for _ in range(2)] == [2, 2]
+
+    assert connect([url + "/silent", url + "/f"], timeout=60).row("t", 1) == good
+    assert connect([url + "/standby", url + "/f"], **patient).send(key, event).sequence == 2
 
 
 parts = sending, first, restarted, busy, scripted

@@ -110,7 +110,7 @@ def both_lines() -> None:
 
 def large_table() -> None:
     events = [{"type": "Written", "payload": {"topic": "many", "number": number, "add": 1}} for number in range(8192)]
-    assert states(list(submit(ledger.sign(key, events, nonce=7).bytes, "wait=included"))) == ["final"]
+    assert states(list(submit(ledger.sign(key, events, nonce=7, atomic=False).bytes, "wait=included"))) == ["final"]
     assert get("/rows/note?state=preconfirmed&limit=1")["preconfirmed"] is None
     assert get("/row/note?key=many/8191&state=preconfirmed")["preconfirmed"] is not None
 

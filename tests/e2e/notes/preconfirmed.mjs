@@ -38,7 +38,10 @@ async function lies() {
 
   const {valid, invalid} = JSON.parse(readFileSync(new URL('../../log/preconfirmation_vectors.json', import.meta.url), 'utf8'));
   const confirm = async (number, vector) => (await connect(`${url}/vector/${number}`)).confirm(vector.preconfirmation);
-  for (const [number, vector] of valid.entries()) assert.equal((await confirm(number, vector)).sequence, vector.preconfirmation.sequence);
+  for (const [number, vector] of valid.entries()) {
+    if (vector.rejected_events) await assert.rejects(confirm(number, vector), {outcome: 'rejected', event: vector.event});
+    else assert.equal((await confirm(number, vector)).sequence, vector.preconfirmation.sequence);
+  }
   for (const vector of [...invalid, {}]) await assert.rejects(confirm(0, vector), {code: 'BAD_PRECONFIRMATION'}, vector.name);
 }
 
@@ -48,6 +51,7 @@ async function kept() {
   const patient = ledger.send(key, written());
   const sent = await ledger.send(key, written(10), early);
   assert.deepEqual([sent.state, sent.preconfirmation.transaction, sent.transaction.id], ['preconfirmed', sent.id, sent.id]);
+  assert.ok(Buffer.from(sent.transaction.bytes).readBigUInt64LE(42) > Date.now() + 23 * 3600000, 'it outlives its promise');
 
   const stored = await ledger.prepare(key, written(100)), submitted = ledger.submit(stored);
   await ledger.send(key, written(1000), early); // so the stored one waits at the server already
@@ -66,7 +70,7 @@ async function kept() {
   const answers = Promise.all([ledger.confirm(copy), other.confirm(copy), ledger.submit(sent.transaction)]);
   console.log('promised');
   for (const answer of await answers) assert.deepEqual(answer, {id: sent.id, sequence: sent.sequence, state: 'included'});
-  assert.equal((await other.confirm(rejected.preconfirmation)).state, 'included');
+  await assert.rejects(other.confirm(rejected.preconfirmation), {code: 'NO_NOTE', event: 1, outcome: 'rejected', state: 'included'});
   for (const answer of await Promise.all([patient, submitted, ledger.submit(stored, early)])) assert.equal(answer.state, 'included');
   assert.equal((await ledger.row('note', note)).count, '1111');
 }

@@ -53,7 +53,11 @@ def lies():
 
     vectors = json.loads((Path(__file__).parents[2] / "log/preconfirmation_vectors.json").read_text())
     for number, vector in enumerate(vectors["valid"]):
-        assert connect(f"{url}/vector/{number}").confirm(vector["preconfirmation"]).sequence == vector["preconfirmation"]["sequence"]
+        try:
+            sent = connect(f"{url}/vector/{number}").confirm(vector["preconfirmation"])
+            assert (sent.sequence, vector["rejected_events"]) == (vector["preconfirmation"]["sequence"], 0)
+        except LedgerError as failure:
+            assert (failure.outcome, failure.event) == ("rejected", vector["event"])
     for vector in [*vectors["invalid"], {}]:
         fails("BAD_PRECONFIRMATION", connect(f"{url}/vector/0").confirm, vector.get("preconfirmation"))
 
@@ -84,7 +88,9 @@ def kept():
         answers = [*(threads.submit(client.confirm, copy) for client in (ledger, other)), ledger.submit_async(sent.transaction)]
         print("promised", flush=True)
         assert [(*answer.result(), answer.result().state) for answer in answers] == [(id, sequence, "included")] * 3
-    assert other.confirm(rejected.preconfirmation).state == "included"
+    failure = fails("NO_NOTE", other.confirm, rejected.preconfirmation)
+    assert (failure.event, failure.outcome, failure.state) == (1, "rejected", "included")
+    assert int.from_bytes(sent.transaction.bytes[42:50], "little") / 1000 > time.time() + 23 * 3600, "it outlives its promise"
     assert [patient.result().state, submitted.result().state, ledger.submit(stored, **EARLY).state] == ["included"] * 3
     assert ledger.row("note", NOTE)["count"] == "1111"
 

@@ -81,10 +81,11 @@ script = [
     ("/b/row/", 200, BAD, stamp("9a", 99, genesis=OTHER)),
     ("/a/row/", 200, BAD, stamp("9a", 99, genesis=OTHER)),
     # The standby's clock is slow, and the sequencer's is used instead.
+    ("/b/ledger", 200, NEW),
     ("/b/nonce/", 200, {"nonce": 0}, stamp("3a", 10, now_ms=1)),
     ("/b/transactions nonce 1 era 0", 503, {"code": "NO_AUTHORITY", "message": ""}),
     ("/a/ledger", 200, {"epoch": 0}),
-    ("/a/transactions nonce 1 era 0", 200, answers([refusal("EXPIRED")])),
+    ("/a/transactions nonce 1 era 0", 200, answers([refusal("EXPIRED", waits=True)], [{"state": "never", "code": "EXPIRED"}])),
     ("/a/nonce/", 200, {"nonce": 0}),
     ("/a/transactions nonce 2 era 5", 200, answers(later=[stamp("5a", 12, type="state"), FINAL | {"sequence": 4}])),
     # Behind that write, cut off, without a final batch, on another chain.  At last a rollback, and a server that has missed it.
@@ -126,6 +127,21 @@ script = [
     ("/c/transactions nonce 9", 200, answers([FINAL | {"state": "included", "sequence": 1}], stale="READING")),
     ("/d/ledger", 200, NEW),
     ("/d/transactions nonce 9", 200, answers([FINAL])),
+    # Behind /e is a proxy that may have passed each request on.  Neither its refusal nor a standby's allows another signature.
+    ("/e/schema", 200, SCHEMA),
+    ("/e/nonce/", 200, {"nonce": 0}),
+    ("/e/transactions nonce 1", 403, {"code": "Forbidden", "message": "log in again"}, None),
+    ("/e/ledger", 200, NEW),
+    ("/e/transactions nonce 1", 200, answers([refusal("NONCE_USED", waits=True)], [FINAL])),
+    ("/e/transactions nonce 2", 200, answers([refusal("NO_AUTHORITY")])),
+    ("/e/ledger", 200, NEW),
+    ("/e/transactions nonce 2", 200, answers([refusal("NONCE_USED", waits=True)], [FINAL])),
+    # The first URL is silent, or is the standby's.
+    ("/f/schema", 200, SCHEMA),
+    ("/f/row/", 200, GOOD),
+    ("/f/ledger", 200, NEW),
+    ("/f/nonce/", 200, {"nonce": 0}),
+    ("/f/transactions nonce 1", 200, answers([FINAL])),
 ]
 asked_before = set()
 posted = []  # the IDs
@@ -139,6 +155,10 @@ class Handler(BaseHTTPRequestHandler):
             self.end_headers()
             self.wfile.write(json.dumps({"catalogue": "notes", "genesis": OTHER, "protocol": "7.0.0"}).encode())
             return
+        if self.path.startswith("/silent/"):
+            threading.Event().wait()
+        if self.path.startswith("/standby/"):
+            return self.respond(200, SCHEMA, NEW | {"no_preconfirmations": "NOT_SEQUENCER"})
         with turn:
             self.answer_in_turn(self.rfile.read(int(self.headers.get("Content-Length", 0))))
 
@@ -152,6 +172,9 @@ class Handler(BaseHTTPRequestHandler):
         if not body and asked in asked_before:
             status, response = 400, {"code": "CACHED", "message": f"a cache could have answered {asked}"}
         asked_before.add(asked)
+        self.respond(status, response, state)
+
+    def respond(self, status, response, state):
         self.send_response(status)
         if state:
             self.send_header("x-dsdn-state", json.dumps(state))

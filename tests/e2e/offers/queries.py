@@ -62,7 +62,7 @@ def change():
             events.append({"type": "Offered", "payload": row | {"count": 1}})
             model[key_of(row)] = row if "by_label" in ORDERS else row | {"label": ""}
     with contextlib.suppress(LedgerError):  # some of them withdraw nothing
-        ledger.send(key, events)
+        ledger.send(key, events, atomic=False)
 
 
 def check_pages(selection):

@@ -34,7 +34,7 @@ def prepare(key: Key) -> tuple[int, Transaction]:
     tag = random.getrandbits(48)
     contested = {"topic": "contested", "number": 0}
     first = {"type": "Erased", "payload": contested} if tag % 2 else {"type": "Written", "payload": contested | {"add": 1}}
-    transaction = ledger.prepare(key, [first, {"type": "Written", "payload": {"topic": "promised", "number": 0, "add": tag}}])
+    transaction = ledger.prepare(key, [first, {"type": "Written", "payload": {"topic": "promised", "number": 0, "add": tag}}], atomic=False)
     return tag, transaction
 
 

@@ -62,7 +62,7 @@ def large() -> None:
     """A batch and a state for which the stream's message, the invariant and the root are made on another thread."""
     ids = range(100, 9100)
     changes = LEDGER.subscribe(cursor=call("/ledger")["cursor"])
-    opened = LEDGER.sign(key_of("app"), [{"type": "Opened", "payload": {"id": i}} for i in ids], nonce=3)
+    opened = LEDGER.sign(key_of("app"), [{"type": "Opened", "payload": {"id": i}} for i in ids], nonce=3, atomic=False)
     submit([opened])
     while not (proved := call(f"/row/purse?key={ids[-1]}&proof=true"))["row"]:
         assert proved["proof"], proved
