@@ -7,8 +7,10 @@
 #include "log/text/number.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 static const char *path_of(const struct backup_home *h, const char *suffix, char path[PATH_MAX])
@@ -31,7 +33,7 @@ static int read_text(const char *path, char **text, size_t *len, struct dsdn_err
     return *text ? DSDN_OK : backup_no_memory(error);
 }
 
-/* ---- release 0.2.0 ---- */
+/* ---- the timer of release 0.2.0, which only convert_old_timer reads ---- */
 
 /* Takes a word off a script, in place, and removes its quotes. */
 static const char *take_word(char **script)
@@ -128,12 +130,6 @@ static int load(const struct backup_home *h, const char *suffix, struct backup_p
         path, h->bucket);
 }
 
-static int load_active(const struct backup_home *h, struct backup_plan *plan, struct dsdn_error *error)
-{
-    int rc = load(h, "plan", plan, error);
-    return rc || plan->paths.cnt ? rc : load_old(h, plan, error);
-}
-
 static int save(const struct backup_home *h, const char *suffix, const struct backup_record *record,
                 struct dsdn_error *error)
 {
@@ -156,11 +152,29 @@ static int remove_file(const struct backup_home *h, const char *suffix, struct d
     return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "removing %s", path);
 }
 
+/* Writes the plan of an old timer, and only then removes BUCKET.paths.  After a kill in between, the plan
+ * counts.  The lock keeps a slow command from overwriting a plan that a faster one has changed since. */
+static int convert_old_timer(const struct backup_home *h, struct dsdn_error *error)
+{
+    struct backup_plan plan = {0};
+    char path[PATH_MAX];
+    int fd = open(path_of(h, "paths", path), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "opening %s", path);
+    int rc = flock(fd, LOCK_EX) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "locking %s", path);
+    if (!rc && access(path_of(h, "plan", path), F_OK) != 0) rc = load_old(h, &plan, error);
+    if (!rc && plan.paths.cnt) rc = backup_home_save(h, &plan, error);
+    if (!rc) rc = remove_file(h, "paths", error);
+    backup_plan_free(&plan);
+    close(fd);
+    return rc;
+}
+
 int backup_home_load(struct backup_home *h, struct dsdn_error *error)
 {
-    struct backup_plan stopped;
-    int rc = load(h, "stopped", &stopped, error);
-    if (!rc) rc = load_active(h, &h->plan, error);
+    struct backup_plan stopped = {0};
+    int rc = convert_old_timer(h, error);
+    if (!rc) rc = load(h, "stopped", &stopped, error);
+    if (!rc) rc = load(h, "plan", &h->plan, error);
     if (h->plan.space != h->space) backup_plan_free(&h->plan);
     if (stopped.space == h->space) {
         h->ended = stopped.paths;
@@ -178,17 +192,17 @@ void backup_home_free(struct backup_home *h)
 
 int backup_home_save(const struct backup_home *h, const struct backup_plan *plan, struct dsdn_error *error)
 {
-    int rc = save(h, "plan", &(struct backup_record){.plan = *plan}, error);
-    return rc ? rc : remove_file(h, "paths", error);
+    return save(h, "plan", &(struct backup_record){.plan = *plan}, error);
 }
 
 int backup_home_stop(const struct backup_home *h, struct dsdn_error *error)
 {
-    struct backup_plan plan;
-    bool has_plan = !load_active(h, &plan, error) && plan.paths.cnt;
+    struct backup_plan plan = {0};
+    bool is_converted = !convert_old_timer(h, error);
+    bool has_plan = is_converted && !load(h, "plan", &plan, error) && plan.paths.cnt;
     int rc = has_plan ? save(h, "stopped", &(struct backup_record){.plan = plan}, error) : DSDN_OK;
     backup_plan_free(&plan);
-    if (!rc) rc = remove_file(h, "paths", error);
+    if (!rc && !is_converted) rc = remove_file(h, "paths", error);
     return rc ? rc : remove_file(h, "plan", error);
 }
 

@@ -20,6 +20,7 @@
 #include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/pace.h"
+#include "sinks/files/resume.h"
 #include "sinks/files/seen.h"
 #include "sinks/transfer/away.h"
 
@@ -527,20 +528,23 @@ static int remember(const struct sending *s, const char *journal, struct dsdn_er
     return s->put.is_public ? client_files_put(s->agent->options.home, s->noted, &e, error) : DSDN_OK;
 }
 
-/* A journal is named by the hash of the file's path, or of "" for a callback, and with `by_options` of how it is uploaded. */
-static int journal_path(const struct sending *s, bool by_options, char path[AGENT_PATH_LEN], struct dsdn_error *error)
+struct journal_name {
+    char hex[33];
+};
+
+/* Each combination of file and options has a journal of its own.  `file` is the whole path, or "" for a callback.  o NULL: the
+ * name that earlier releases gave the journal of that file, whatever its options. */
+static struct journal_name name_journal(const char *file, const uint8_t *genesis, const uint8_t *owner, const struct dsdn_put_options *o)
 {
-    const struct dsdn_put_options *o = &s->put;
-    char whole[PATH_MAX] = "", name[80] = "upload-";
+    struct journal_name name;
     uint8_t hash[32];
     struct dsdn_sha256 all;
-    if (o->path && !realpath(o->path, whole)) return dsdn_fail_errno(error, errno, "resolving %s", o->path);
     dsdn_sha256_init(&all);
-    dsdn_sha256_update(&all, whole, strlen(whole));
-    if (by_options) {
+    dsdn_sha256_update(&all, file, strlen(file));
+    if (o) {
         uint8_t options[2] = {o->is_public, (uint8_t)o->copies};
-        dsdn_sha256_update(&all, s->agent->follower.genesis.hash, 32);
-        dsdn_sha256_update(&all, s->agent->key.public_key, 32);
+        dsdn_sha256_update(&all, genesis, 32);
+        dsdn_sha256_update(&all, owner, 32);
         dsdn_sha256_update(&all, options, sizeof options);
         hash_coding(&all, o);
         if (o->reader_cnt) dsdn_sha256_update(&all, o->readers, 32 * (size_t)o->reader_cnt);
@@ -549,19 +553,69 @@ static int journal_path(const struct sending *s, bool by_options, char path[AGEN
         if (o->type) dsdn_sha256_update(&all, o->type, strlen(o->type));
     }
     dsdn_sha256_final(&all, hash);
-    dsdn_hex_encode(hash, 16, name + 7);
-    return client_path(s->agent->options.home, name, path, error);
+    dsdn_hex_encode(hash, 16, name.hex);
+    return name;
 }
 
-/* Each combination of file and options has a journal of its own.  Earlier releases also kept one by path alone.  That one records
- * the number of readers but not who they are, so it is resumed only without --reader. */
-static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct dsdn_error *error)
+/* kind: "upload" or "census". */
+static int path_beside_journal(const struct dsdn *a, const char *kind, struct journal_name name, char path[AGENT_PATH_LEN], struct dsdn_error *error)
 {
-    char own[AGENT_PATH_LEN];
+    char file[48];
+    (void)snprintf(file, sizeof file, "%s-%s", kind, name.hex);
+    return client_path(a->options.home, file, path, error);
+}
+
+static int rename_beside_journal(const struct dsdn *a, const char *kind, struct journal_name old, struct journal_name own, struct dsdn_error *error)
+{
+    char from[AGENT_PATH_LEN], to[AGENT_PATH_LEN];
+    int rc = path_beside_journal(a, kind, old, from, error);
+    if (rc || (rc = path_beside_journal(a, kind, own, to, error))) return rc;
+    if (rename(from, to) == 0) return dsdn_io_sync_parent(&dsdn_io_system, to, error);
+    return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "renaming %s", from);
+}
+
+/* Gives a journal of an earlier release the name of the options that it records.  Its census goes first, so that a kill leaves the journal
+ * to be found again.  It stays if that name is taken, or if it has readers: it records their number, but not who they are. */
+static int convert_old_journal(const struct dsdn *a, const char *file, struct dsdn_error *error)
+{
+    const struct journal_name old = name_journal(file, NULL, NULL, NULL);
+    char path[AGENT_PATH_LEN];
+    struct dsdn_resume r;
+    int rc = path_beside_journal(a, "upload", old, path, error);
+    if (rc || access(path, F_OK) != 0) return rc;
+    rc = dsdn_resume_read(&dsdn_io_system, path, &r, error);
+    dsdn_resume_free(&r);
+    if (rc || (r.file.enc && dsdn_file_reader_cnt(r.head) > 1)) return rc;
+    const struct dsdn_put_options recorded = {.name = r.file.name,
+                                              .type = *r.file.type ? r.file.type : NULL,
+                                              .is_public = r.file.enc == DSDN_FILE_PLAIN,
+                                              .cipher = r.file.enc == DSDN_FILE_AES ? "aes" : NULL,
+                                              .copies = r.rf,
+                                              .erasure_data = r.file.erasure.data,
+                                              .erasure_parity = r.file.erasure.parity};
+    const struct journal_name own = name_journal(file, r.genesis, r.owner, &recorded);
+    if ((rc = path_beside_journal(a, "upload", own, path, error)) || access(path, F_OK) == 0) return rc;
+    rc = rename_beside_journal(a, "census", old, own, error);
+    return rc ? rc : rename_beside_journal(a, "upload", old, own, error);
+}
+
+static int find_journal(struct sending *s, struct dsdn_error *error)
+{
+    const struct dsdn *a = s->agent;
+    char file[PATH_MAX] = "";
+    if (s->put.path && !realpath(s->put.path, file)) return dsdn_fail_errno(error, errno, "resolving %s", s->put.path);
+    const struct journal_name name = name_journal(file, a->follower.genesis.hash, a->key.public_key, &s->put);
+    int rc = convert_old_journal(a, file, error);
+    if (!rc) rc = path_beside_journal(a, "census", name, s->census.path, error);
+    return rc ? rc : path_beside_journal(a, "upload", name, s->journal, error);
+}
+
+static int open_upload(struct sending *s, struct dsdn_error *error)
+{
     const struct dsdn_upload_world world = {
         .self = s, .size = file_size, .read = file_read, .look = look, .nonce = next_nonce, .submit = submit, .send = send_chunk};
     const struct dsdn_upload_options upload = {.io = &dsdn_io_system,
-                                               .journal = journal,
+                                               .journal = s->journal,
                                                .genesis = s->agent->follower.genesis.hash,
                                                .key = &s->agent->key,
                                                .name = s->put.name,
@@ -575,26 +629,16 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
                                                .read_first = s->alike,
                                                .may_use_thread = true,
                                                .reader_cnt = s->put.reader_cnt};
-    int rc = journal_path(s, true, own, error);
-    if (!rc) rc = journal_path(s, false, journal, error);
-    if (rc) return rc;
-    if (access(own, F_OK) != 0 && !upload.reader_cnt && !upload.tier && access(journal, F_OK) == 0) {
-        rc = dsdn_upload_open(&upload, &world, &s->upload, error);
-        if (rc != DSDN_E_USAGE) return rc;
-    }
-    memcpy(journal, own, sizeof own);
-    return dsdn_upload_open(&upload, &world, &s->upload, error);
+    int rc = find_journal(s, error);
+    return rc ? rc : dsdn_upload_open(&upload, &world, &s->upload, error);
 }
 
 /* An earlier run may have revealed this upload's keys if it left a journal, or a stored file that may be this one. */
-static int open_census(struct sending *s, const char *journal, struct dsdn_error *error)
+static int open_census(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_upload_status status;
-    char name[48];
     dsdn_upload_status(s->upload, &status);
-    (void)snprintf(name, sizeof name, "census%.33s", strrchr(journal, '-'));
-    int rc = client_path(s->agent->options.home, name, s->census.path, error);
-    return rc ? rc : client_census_open(s->agent, &s->census, status.resumed || s->alike, error);
+    return client_census_open(s->agent, &s->census, status.resumed || s->alike, error);
 }
 
 static bool moved_on(const struct dsdn_upload_status *a, const struct dsdn_upload_status *b)
@@ -698,8 +742,8 @@ static int begin(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = find_alike(s, s->put.size, error);
     s->last_tier = rc || s->for_workload ? TIER_NONE : client_tier_left_out(a, &s->put);
     if (!rc) rc = client_quote_cut(a, &s->put, &s->quote, error);
-    if (!rc) rc = open_upload(s, s->journal, error);
-    if (!rc && !s->for_workload) rc = open_census(s, s->journal, error);
+    if (!rc) rc = open_upload(s, error);
+    if (!rc && !s->for_workload) rc = open_census(s, error);
     if (!rc) rc = pay_ahead(s, error);
     if (rc) return rc;
     s->next = DSDN_UPLOAD_WORK;

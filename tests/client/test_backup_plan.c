@@ -151,7 +151,7 @@ static void patterns_outlast_their_file(void **state)
     assert_string_equal(content(RESTORED("a/sub/two")), "(missing)");
 }
 
-static void the_timer_of_release_0_2_is_a_plan(void **state)
+static void the_timer_of_release_0_2_becomes_a_plan(void **state)
 {
     (void)state;
     struct backup_home home = {.dir = "home", .bucket = "safe"};
@@ -162,6 +162,9 @@ static void the_timer_of_release_0_2_is_a_plan(void **state)
     RIG_OK(dsdn_io_write_file(&dsdn_io_system, "home/backups/safe.paths", "/etc\0/srv", 10, &rig.error));
     RIG_OK(backup_home_load(&home, &rig.error));
     assert_int_equal(home.plan.paths.cnt, 0);
+    assert_true(access("home/backups/safe.paths", F_OK) && !access("home/backups/safe.plan", F_OK));
+    /* A kill has left the old files beside the plan, which counts. */
+    RIG_OK(dsdn_io_write_file(&dsdn_io_system, "home/backups/safe.paths", "/other", 7, &rig.error));
     home.space = 2;
     RIG_OK(backup_home_load(&home, &rig.error));
     assert_true(home.plan.lock_s == 2 * DAY_S && home.plan.keep_ms == 90 * BACKUP_DAY_MS &&
@@ -169,6 +172,15 @@ static void the_timer_of_release_0_2_is_a_plan(void **state)
     assert_string_equal(home.plan.paths.items[1], "/srv");
     assert_string_equal(home.plan.excludes.items[0], "it's x");
     assert_string_equal(home.plan.list_file, "/my dir/list");
+    assert_int_not_equal(access("home/backups/safe.paths", F_OK), 0);
+    backup_home_free(&home);
+
+    /* --stop comes first, so the next backup must still take the paths out of the bucket's plan. */
+    assert_int_equal(unlink("home/backups/safe.plan"), 0);
+    RIG_OK(dsdn_io_write_file(&dsdn_io_system, "home/backups/safe.paths", "/etc", 5, &rig.error));
+    RIG_OK(backup_home_stop(&home, &rig.error));
+    RIG_OK(backup_home_load(&home, &rig.error));
+    assert_true(!home.plan.paths.cnt && home.ended.cnt == 1);
     backup_home_free(&home);
 }
 
@@ -766,7 +778,7 @@ int main(void)
         TEST(a_path_leaves_the_plan_only_by_name),
         TEST(a_drop_names_the_end_of_the_last_copy),
         TEST(patterns_outlast_their_file),
-        TEST(the_timer_of_release_0_2_is_a_plan),
+        TEST(the_timer_of_release_0_2_becomes_a_plan),
         TEST(a_damaged_record_is_never_a_shorter_one),
         TEST(another_job_hides_no_failure),
         TEST(a_file_does_not_replace_a_folder_unasked),

@@ -15,6 +15,7 @@
 #include "client/files/probe.h"
 #include "client/files/spare.h"
 #include "client/files/upload.h"
+#include "sinks/files/resume.h"
 #include "client/money/rent.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
@@ -23,7 +24,7 @@ static struct {
     const struct dsdn_upload_status *status, *last; /* each step moves on to the next */
     struct manifest manifest;                       /* of every object */
     struct quote_placement placement;
-    int manifest_rc, open_rc;
+    int manifest_rc;
     bool for_workload;
 
     struct dsdn_upload_options options;
@@ -40,13 +41,11 @@ INSTEAD(int, dsdn_upload_open,
         (const struct dsdn_upload_options *o, const struct dsdn_upload_world *world, struct dsdn_upload **u,
          ERROR))
 {
-    int rc = up.open_rc;
     (void)world, (void)why;
     up.options = *o;
-    up.open_rc = DSDN_OK;
     (void)snprintf(up.journal.text, sizeof up.journal.text, "%s", o->journal);
     *u = NULL;
-    return rc;
+    return DSDN_OK;
 }
 
 INSTEAD(int, dsdn_upload_step, (struct dsdn_upload * u, uint64_t now_ms, enum dsdn_upload_next *next, ERROR))
@@ -252,24 +251,50 @@ static void each_option_gives_another_journal_and_print(void **unused)
     }
 }
 
-static void a_journal_of_an_earlier_release_is_resumed_if_it_fits(void **unused)
+/* The journal and the census that an earlier release named by the path alone, here "" for a callback. */
+#define OLD_NAME "e3b0c44298fc1c149afbf4c8996fb924"
+
+/* Of the upload that was opened last. */
+static void write_old_journal(const char *name, uint32_t reader_cnt)
 {
-    const struct path old = sub(&rig.home, "upload-e3b0c44298fc1c149afbf4c8996fb924");
+    const uint8_t key[32] = {1};
+    uint8_t locks[2][32];
+    struct dsdn_resume r = {.file.enc = up.options.enc, .rf = up.options.rf};
+    (void)snprintf(r.file.name, sizeof r.file.name, "%s", name);
+    memcpy(r.genesis, up.options.genesis, 32);
+    memcpy(r.owner, up.options.key->public_key, 32);
+    for (int i = 0; i < 2; i++) memcpy(locks[i], r.owner, 32);
+    r.head_len = dsdn_file_head(r.file.enc, key, r.object, locks[0], 1 + reader_cnt, r.head);
+    assert_int_equal(dsdn_resume_room(&r, 1, NULL), 0);
+    assert_int_equal(dsdn_resume_write(&dsdn_io_system, sub(&rig.home, "upload-" OLD_NAME).text, &r, NULL), 0);
+    dsdn_resume_free(&r);
+}
+
+static void a_journal_of_an_earlier_release_gets_the_name_of_its_options(void **unused)
+{
+    const struct path old = sub(&rig.home, "upload-" OLD_NAME), old_census = sub(&rig.home, "census-" OLD_NAME);
+    const struct dsdn_put_options kinds[] = {OPTIONS(.name = "a"), OPTIONS(.name = "a", .cipher = "aes"),
+                                              OPTIONS(.name = "a", .is_public = true, .copies = 2)};
     (void)unused;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        succeeds(put_as(kinds[i], 9));
+        const struct path own = up.journal;
+        struct path census = own;
+        memcpy(strrchr(census.text, '/') + 1, "census", strlen("census"));
+        write_old_journal("a", 0);
+        spew_private(i ? old_census.text : census.text, ""); /* the first has been killed between the two files */
+        succeeds(put_as(OPTIONS(.name = "other"), 9));
+        assert_true(access(old.text, F_OK) && access(old_census.text, F_OK) && !access(own.text, F_OK) && !access(census.text, F_OK));
+    }
+    succeeds(put_as(kinds[0], 9));
+    write_old_journal("a", 0); /* a newer one has that name */
+    succeeds(put_as(kinds[0], 9));
+    assert_int_equal(access(old.text, F_OK), 0);
+    write_old_journal("shared", 1); /* it does not say with whom */
+    succeeds(put_as(OPTIONS(.name = "shared"), 9));
+    assert_true(!access(old.text, F_OK) && access(up.journal.text, F_OK));
     spew_private(old.text, "");
-    succeeds(put_as(PRIVATE, 9));
-    assert_string_equal(up.journal.text, old.text);
-    succeeds(put_as(OPTIONS(.readers = readers, .reader_cnt = 1), 9));
-    assert_string_not_equal(up.journal.text, old.text);
-    succeeds(put_as(OPTIONS(.path = old.text), 9));
-    assert_string_not_equal(up.journal.text, old.text);
-    up.open_rc = DSDN_E_IO;
-    fails(IO, "", put_as(PRIVATE, 9));
-    up.open_rc = DSDN_E_USAGE;
-    succeeds(put_as(PRIVATE, 9));
-    spew_private(up.journal.text, "");
-    succeeds(put_as(PRIVATE, 9));
-    assert_string_not_equal(up.journal.text, old.text);
+    fails(FORMAT, "not an upload journal", put_as(kinds[0], 9));
 }
 
 static void a_bad_name_is_refused(void **unused)
@@ -468,7 +493,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(each_option_gives_another_journal_and_print),
-        TEST(a_journal_of_an_earlier_release_is_resumed_if_it_fits),
+        TEST(a_journal_of_an_earlier_release_gets_the_name_of_its_options),
         TEST(a_bad_name_is_refused),
         TEST(a_private_file_is_stored_again_if_anything_differs),
         TEST(only_the_cache_knows_who_the_readers_are),
