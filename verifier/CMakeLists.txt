@@ -82,7 +82,7 @@ foreach(source ${sources})
   set(own -Os)
   if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|guard|hooks|judge|movements|proof|quorum|replay|workers)|rules/.*|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
-  elseif(source MATCHES "^(log/(archive/.*|error|io|ed25519/(sign|self_test)|hash/self_test|codec/(json.*|typed))|roles/events|verifier/(absent|audit|file|file_system|http|portable/json|verifier))\\.c$")
+  elseif(source MATCHES "^(log/(archive/.*|error|io|ed25519/(sign|self_test)|hash/self_test|codec/(json.*|typed.*))|roles/events|verifier/(absent|audit|file|file_system|http|portable/json|verifier))\\.c$")
     set(own -Oz) # a replay spends little time in these
   elseif(source MATCHES "^statemachine/(engine/|follow/|state/(group|ordered|ring|state|system|table_|tree))")
     set(own -Os)

@@ -94,6 +94,15 @@ static bool is_own_key(const struct dsdn *client, const uint8_t seed[32])
     return found;
 }
 
+/* Leaves the printable ASCII, so that a key is found in any encoding, even in one that is not read.  Returns the new length. */
+static size_t keep_ascii(uint8_t *bytes, size_t len)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < len; i++)
+        if (bytes[i] >= ' ' && bytes[i] <= '~') bytes[kept++] = bytes[i];
+    return kept;
+}
+
 /* A checksum has the same form as a key, so the name, the mode or the value must also be that of one. */
 static bool is_key(struct sources *s, const struct dsdn *client, const struct folder_file *file)
 {
@@ -102,7 +111,7 @@ static bool is_key(struct sources *s, const struct dsdn *client, const struct fo
     size_t len = (size_t)file->size;
     if (!S_ISREG(file->mode) || len < 64 || len > KEY_FILE_MAX) return false;
     bool found = !sources_read(s, &(struct source){.real = file->name, .size = len}, len, &text, &(struct dsdn_error){0}) &&
-                 !dsdn_typed_plain(&text, &len, NULL) && !dsdn_typed_hex("", (char *)text, len, seed, 32, NULL);
+                 !dsdn_typed_hex("", (char *)text, keep_ascii(text, len), seed, 32, NULL);
     found = found && (!(file->mode & 077) || !strcmp(slash ? slash + 1 : file->name, "key") || (dot && !strcmp(dot, ".key")) || is_own_key(client, seed));
     if (text) sodium_memzero(text, len);
     sodium_memzero(seed, sizeof seed);

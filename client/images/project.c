@@ -123,11 +123,11 @@ static int clean_package_list(const char *path, struct dsdn_error *error)
 /* Windows PowerShell writes UTF-16, which neither Python nor Node reads. */
 static int convert_source(const char *path, struct dsdn_error *error)
 {
-    char mark[3] = "", *text;
+    char mark[4], *text;
     FILE *file = fopen(path, "re");
     if (!file) return dsdn_fail_errno(error, errno, "reading %.200s", path);
-    const bool is_wide =
-        fgets(mark, sizeof mark, file) && (strcmp(mark, "\xff\xfe") == 0 || strcmp(mark, "\xfe\xff") == 0);
+    const size_t len = fread(mark, 1, sizeof mark, file);
+    const bool is_wide = memmem(mark, len, "\xff\xfe", 2) || memmem(mark, len, "\xfe\xff", 2);
     (void)fclose(file);
     if (!is_wide) return DSDN_OK;
     int rc = dsdn_lines_read(path, TEXT_BYTES_MAX, &text, error);

@@ -54,7 +54,7 @@ PATH_OPTION = re.compile(r"(?:-([rcef])|--(requirement|constraint|editable|find-
 
 
 def read_source(path: Path) -> bytes:
-    """Reads a file, and converts it to UTF-8 if it is in UTF-16 or UTF-32."""
+    """Reads a file, and converts it to UTF-8 if its byte-order mark declares UTF-16 or UTF-32."""
     with path.open("rb") as file:
         data = file.read(SOURCE_BYTES_MAX + 1)
     if len(data) > SOURCE_BYTES_MAX:
@@ -63,8 +63,9 @@ def read_source(path: Path) -> bytes:
         encoding = "utf-32"
     elif data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         encoding = "utf-16"
-    elif b"\0" in data[:2]:
-        encoding = "utf-16-le" if data[0] else "utf-16-be"
+    elif b"\0" in data:
+        line = data.count(b"\n", 0, data.index(b"\0")) + 1
+        sys.exit(f"{path}: line {line} has a zero byte, as in UTF-16 that is appended or has no byte-order mark; save it as UTF-8")
     else:
         return data
     try:
@@ -73,8 +74,13 @@ def read_source(path: Path) -> bytes:
         sys.exit(f"{path} is not valid {encoding.upper()} text; save it as UTF-8")
 
 
-def read_text(path: Path) -> str:
-    return re.sub(r"\r\n?", "\n", read_source(path).decode("utf-8-sig", "replace"))
+def read_text(path: Path, is_script: bool = False) -> str:
+    """A script may declare another encoding in a comment, and only its ASCII is of interest."""
+    try:
+        return re.sub(r"\r\n?", "\n", read_source(path).decode("utf-8-sig", "replace" if is_script else "strict"))
+    except UnicodeDecodeError as fault:
+        line = fault.object.count(b"\n", 0, fault.start) + 1
+        sys.exit(f"{path}: line {line} is not valid UTF-8; save it as UTF-8")
 
 
 def parse_toml(text: str, origin: Path) -> Any:
@@ -93,7 +99,7 @@ def syntax_nodes(path: Path) -> Iterator[ast.AST]:
     try:
         yield from ast.walk(ast.parse(read_source(path)))
     except (SyntaxError, ValueError, RecursionError):  # The base's Python may be newer than this one.
-        for statement in IMPORT_STATEMENT.findall(STRING_OR_COMMENT.sub("", read_text(path)).replace("\\\n", " ")):
+        for statement in IMPORT_STATEMENT.findall(STRING_OR_COMMENT.sub("", read_text(path, is_script=True)).replace("\\\n", " ")):
             try:
                 yield from ast.parse(statement).body
             except (SyntaxError, ValueError):
@@ -375,7 +381,7 @@ class Requirements:
             warn(f"the source in pyproject.toml is not used for {', '.join(names)}, which requirements.txt takes from your index")
 
     def discover(self, script: Path | None) -> None:
-        if script and (block := INLINE_METADATA.search(read_text(script))):
+        if script and (block := INLINE_METADATA.search(read_text(script, is_script=True))):
             metadata = parse_toml(re.sub(r"(?m)^# ?", "", block[1]), script)
             self.add_metadata(metadata, script)
             self.add_uv_settings(metadata, script)

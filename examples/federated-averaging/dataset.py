@@ -14,10 +14,13 @@ COLUMNS_MAX = 100
 
 
 def decode(content: bytes) -> str:
+    """Text is UTF-8, or what its byte-order mark declares."""
+    marks = {"utf-32": (codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-16": (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)}
+    encoding = next((name for name in marks if content.startswith(marks[name])), "utf-8")
     try:
-        return content.decode("utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")
-    except UnicodeDecodeError:
-        return content.decode("cp1252", errors="replace")
+        return content.decode(encoding).removeprefix("\ufeff")
+    except UnicodeDecodeError as fault:
+        raise ValueError(f"byte {fault.start} is not valid {encoding.upper()}; save the file as CSV in UTF-8") from None
 
 
 def to_number(cell: str, decimal_comma: bool) -> float:

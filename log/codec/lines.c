@@ -7,30 +7,6 @@
 
 /* ---- files ---- */
 
-/* ASCII that was appended to UTF-16 would be decoded as Chinese characters. */
-static bool has_ascii_after_utf16(const uint8_t *bytes, size_t len)
-{
-    enum { TAIL_MIN = 4 };
-    if (len < 2 || (bytes[0] && bytes[1] && bytes[0] < 0xFE)) return false;
-    size_t start = len;
-    while (start && bytes[start - 1] && bytes[start - 1] < 0x80) start--;
-    return len % 2 || (start && !bytes[start - 1] && len - start >= TAIL_MIN);
-}
-
-static int refuse_zero_bytes(const char *text, size_t len, struct dsdn_error *error)
-{
-    struct dsdn_line_reader lines = dsdn_lines_of(text, len);
-    for (struct dsdn_line line; dsdn_lines_next(&lines, &line);) {
-        const char *zero = memchr(line.at, 0, line.len);
-        if (zero)
-            return dsdn_fail(
-                error, DSDN_E_MALFORMED,
-                "line %u has a zero byte at offset %td, as when UTF-16 is appended; save the text as UTF-8",
-                lines.number, zero - text);
-    }
-    return DSDN_OK;
-}
-
 int dsdn_lines_decode(const uint8_t *bytes, size_t len, char **text, struct dsdn_error *error)
 {
     uint8_t *plain = malloc(len + 1);
@@ -39,10 +15,6 @@ int dsdn_lines_decode(const uint8_t *bytes, size_t len, char **text, struct dsdn
     if (!plain) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a text of %zu bytes", len);
     if (len) memcpy(plain, bytes, len);
     int rc = dsdn_typed_plain(&plain, &plain_len, error);
-    if (!rc && has_ascii_after_utf16(bytes, len))
-        rc = dsdn_fail(error, DSDN_E_MALFORMED,
-                       "the text begins as UTF-16 and ends in another encoding; save it as UTF-8");
-    if (!rc) rc = refuse_zero_bytes((const char *)plain, plain_len, error);
     if (!rc && !(*text = strndup((const char *)plain, plain_len)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a text of %zu bytes", len);
     free(plain);

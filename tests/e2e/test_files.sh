@@ -92,7 +92,7 @@ for file in story.txt expect.txt; do
     printf '\xEF\xBB\xBF' | cat - plain/$file >marked && mv marked plain/$file
     run 0 fixture check plain
 done
-for wide in UTF-16 UTF-16LE UTF-16BE; do
+for wide in UTF-16LE UTF-16BE UTF-32LE UTF-32BE; do # the story begins with a byte-order mark
     iconv -f UTF-8 -t $wide plain/story.txt >wide && mkdir -p $wide && mv wide $wide/story.txt && cp plain/expect.txt $wide
     run 0 fixture check $wide
 done

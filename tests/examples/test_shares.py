@@ -137,11 +137,12 @@ class Data(unittest.TestCase):
 
     def test_dialects(self):
         for text in ["é,y\n1.5,2", "é;y\r\n1,5;2\r\n;\r\n", "sep=;\né;y\n1.5;2", "y\té\r2\t1.5\r", '\n"é", "y"\n"1.5", 2', ",é,y\n0,1.5,2"]:
-            for encoding in ["utf-8", "utf-8-sig", "utf-16", "cp1252"]:
+            for encoding in ["utf-8", "utf-8-sig", "utf-16", "utf-32"]:
                 self.assertEqual(self.load(text.encode(encoding)), [[1.5, 2]], text)
         self.assertEqual(self.load(b"1,2\n3,4\n", None), [[1, 2], [3, 4]])
 
     def test_errors(self):
+        self.assertRaisesRegex(ValueError, "byte 0 is not valid UTF-8", self.load, "é,y\n1,2".encode("cp1252"))
         for text, reason in [("", "no rows"), ("é,y", "no rows"), ("é,y\n1", "line 2 has 1"), ("é,y\n\n1,", "line 3, 'y'"),
                              ("é,y\n1,inf", "line 2"), ("é;y\n1.000;2,5", "'1.000'"), ("x,y\n1,2", "its columns"), ("y,y\n1,2", "same")]:
             self.assertRaisesRegex(ValueError, reason, self.load, text.encode())

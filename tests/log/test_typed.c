@@ -18,6 +18,8 @@
 
 #define TEXT(text) (text), sizeof(text) - 1
 
+#define WIDE(text) (const char *)(text), sizeof(text) - sizeof *(text) /* in little-endian order */
+
 static void plain_text(void **state)
 {
     static const struct {
@@ -39,33 +41,39 @@ static void plain_text(void **state)
               "a\0\r\0\n\0\xE9\0"),
          "a\n\xC3\xA9", NULL},
         {TEXT("\xFE\xFF\0a\x20\xAC"), "a\xE2\x82\xAC", NULL},
-        {TEXT("a\0\x3D\xD8\x00\xDE"), "a\xF0\x9F\x98\x80", NULL}, /* a pair */
-        {TEXT("\0a\0b"), "ab", NULL},
-        {TEXT("\0\x7F\0\x80\x07\xFF\x08\0"), "\x7F\xC2\x80\xDF\xBF\xE0\xA0\x80", NULL},
-        {TEXT("\0a\xD8\0\xDC\0\xDB\xFF\xDF\xFF"), "a\xF0\x90\x80\x80\xF4\x8F\xBF\xBF", NULL},
-        {TEXT("\0a\xDC\0\xDC\0"), NULL, "not valid UTF-8"},
-        {TEXT("\0a\xD8\0\0b"), NULL, "not valid UTF-8"},
+        {WIDE(u"\uFEFFa\U0001F600"), "a\U0001F600", NULL},
+        {WIDE(U"\uFEFFa\r\n\U0010FFFF"), "a\n\U0010FFFF", NULL},
+        {TEXT("\0\0\xFE\xFF\0\0\0a"), "a", NULL},
         {TEXT("\xFF\xFE"), "", NULL},
-        {TEXT("\3757zXZ"), NULL, "xz-compressed"},
-        {TEXT("\x28\xB5\x2F\xFD"), NULL, "zstd-compressed"},
-        {TEXT("BZh"), NULL, "bzip2-compressed"},
-        {TEXT("\xD0\xCF\x11\xE0"), NULL, "an office document"},
-        {TEXT("%PDF-"), NULL, "a PDF"},
-        {TEXT("\0\0\xFE\xFF"), NULL, "UTF-32"},
-        {TEXT("a\0x\0y\0z\0"), "axyz", NULL},
-        {TEXT("a\0\0\1y\0z\0"), "a\xC4\x80yz", NULL},
-        {TEXT("\xFF\xFE"
-              "a\0\x3D\xD8"),
-         NULL, "line 1 is not valid UTF-8"}, /* half of one */
+        {WIDE(u"\uFEFF#\n\u4F60\u597D\u4E0A\n\u0A2A\u0A70\u0A1C\nx=\u4F60\u597D"),
+         "#\n\u4F60\u597D\u4E0A\n\u0A2A\u0A70\u0A1C\nx=\u4F60\u597D", NULL}, /* their bytes look like ASCII */
+        {TEXT("%PDF-\nBZh"), "%PDF-\nBZh", NULL},
+        /* nothing is guessed */
+        {WIDE(u"ab"), NULL, "line 1 has a zero byte at offset 1"},
+        {TEXT("\0a\0b"), NULL, "no byte-order mark"},
+        {WIDE(U"ab"), NULL, "no byte-order mark"},
+        {TEXT("\x1F\x8B\x08"), NULL, "line 1 is not valid UTF-8"},
+        /* the mark is not true */
+        {WIDE(u"\uFEFFa\n\xD83D"), NULL, "line 2 is not valid UTF-16LE"},
+        {TEXT("\xFE\xFF\xDC\0\0a"), NULL, "line 1 is not valid UTF-16BE"},
+        {TEXT("\xFE\xFF\0a\0"), NULL, "line 1 is not valid UTF-16BE"},
+        {WIDE(U"\uFEFFa\x110000"), NULL, "line 1 is not valid UTF-32LE"},
+        /* appended */
+        {TEXT("a\nb\0\r\0\n\0"), NULL, "line 2 has a zero byte at offset 3"},
+        {TEXT("a\n\xFF\xFEz\0"), NULL, "line 2 has a zero byte"},
+        {TEXT("\xFF\xFEz\0\n\0x\n"), NULL, "another encoding in line 2"},
+        {TEXT("\xFF\xFEz\0\n\0.env"), NULL, "another encoding in line 2"},
+        {TEXT("\xFF\xFEz\0\n\0.env\n"), NULL, "another encoding in line 2"},
+        {TEXT("\xFF\xFEz\0\n\0caf\xC3\xA9\n"), NULL, "another encoding in line 2"},
+        {TEXT("\xFF\xFEkey\n"), NULL, "another encoding in line 1"},
+        {TEXT("\xFF\xFEz\0key\n"), NULL, "another encoding in line 1"},
+        {TEXT("\xFF\xFEz\0\n\0key\nz\0\n\0"), NULL, "another encoding in line 2"},
+        {TEXT("\xFE\xFF\0z\0\nkey\n"), NULL, "another encoding in line 2"},
+        {TEXT("\xFF\xFEz\0\n\0\xFE\xFF\0z"), NULL, "another encoding in line 2"},
+        {TEXT("\xFF\xFE\0\0\n\0\0\0key\n"), NULL, "line 2 is not valid UTF-32LE"},
         {TEXT("a\nb\ncaf\xE9\n"), NULL, "line 3 is not valid UTF-8; save the text as UTF-8"},
         {TEXT("caf\xE9"), NULL, "line 1 is not valid UTF-8"},
         {TEXT("a\r\n\x1A"), "a\n", NULL}, /* as Windows' `copy con` ends it */
-        {TEXT("\x1F\x8B\x08"), NULL, "gzip-compressed; unpack it first"},
-        {TEXT("PK\3\4x"), NULL, "an office document; save it as plain text"},
-        {TEXT("{\\rtf1 a}"), NULL, "RTF; save it as plain text"},
-        {TEXT("\xFF\xFE\0\0a\0\0\0"), NULL, "UTF-32; save it as UTF-8"},
-        {TEXT("a\0\0\0b\0\0\0"), NULL, "UTF-32; save it as UTF-8"},
-        {TEXT("\0\0\0a\0\0\0b"), NULL, "UTF-32; save it as UTF-8"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -77,7 +85,7 @@ static void plain_text(void **state)
         int rc = dsdn_typed_plain(&text, &len, &error);
         if (!cases[i].read) {
             assert_int_equal(rc, DSDN_E_MALFORMED);
-            assert_non_null(strstr(error.message, cases[i].message));
+            if (!strstr(error.message, cases[i].message)) fail_msg("case %zu: %s", i, error.message);
         } else {
             assert_int_equal(rc, 0);
             assert_int_equal(len, strlen(cases[i].read));

@@ -1,4 +1,4 @@
-/* What replaces OpenSSL, libsodium, libjansson and libzstd in the browser verifier gives the same results as they do. */
+/* What replaces OpenSSL, libsodium, libjansson, libzstd and iconv in the browser verifier gives the same results as they do. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,9 +10,11 @@
 #include "verifier/pages.c" /* NOLINT(bugprone-suspicious-include) */
 #include "verifier/portable/crc32c.h"
 #include "verifier/portable/crypto.h"
+#include "verifier/portable/iconv.h"
 #include "verifier/portable/json.h"
 #include "verifier/portable/unzstd.h"
 
+#include <iconv.h>
 #include <jansson.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -407,6 +409,25 @@ static void test_json(void **state)
     }
 }
 
+/* Texts of the bytes at the edges of each range convert alike, or stop at the same place. */
+static void test_iconv(void **state)
+{
+    static const char *const names[] = {"UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"};
+    static const uint8_t bytes[] = {0, 1, 0x07, 0x08, 0x10, 0x11, 0x7F, 0x80, 0xD7, 0xD8, 0xDB, 0xDC, 0xDF, 0xE0, 0xFE, 0xFF};
+    (void)state;
+    for (size_t n = 0; n < sizeof names / sizeof *names; n++) {
+        iconv_t converter = iconv_open("UTF-8", names[n]);
+        for (uint32_t digits = 0; digits <= UINT16_MAX; digits++) {
+            char text[8], out[2][16] = {{0}}, *from[2] = {text, text}, *to[2] = {out[0], out[1]};
+            size_t left[2] = {4 + digits % 5, 4 + digits % 5}, room[2] = {sizeof *out, sizeof *out};
+            for (unsigned i = 0; i < sizeof text; i++) text[i] = (char)bytes[digits >> 4 * (i % 4) & 15];
+            assert_int_equal(portable_iconv(names[n], from, left, to, room), iconv(converter, from + 1, left + 1, to + 1, room + 1));
+            assert_true(left[0] == left[1] && room[0] == room[1] && !memcmp(out[0], out[1], sizeof *out));
+        }
+        iconv_close(converter);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +436,7 @@ int main(void)
         cmocka_unit_test(test_points),
         cmocka_unit_test(test_json),
         cmocka_unit_test(test_base64),
+        cmocka_unit_test(test_iconv),
         cmocka_unit_test(test_frames_of_libzstd),
         cmocka_unit_test(test_damaged_frames),
         cmocka_unit_test(test_frames_at_the_limits),
