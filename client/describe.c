@@ -166,7 +166,6 @@ static void describe_features(struct dsdn_text *t, const struct bucket_features 
     static const char *const versioning[] = {"off", "on", "suspended"};
     char code[8];
     (void)snprintf(code, sizeof code, "%u+%u", f->erasure.data, f->erasure.parity);
-    dsdn_text_member_u64(t, "format", 2);
     client_describe_name(t, "erasure", f->erasure.data ? code : NULL);
     dsdn_text_member_u64(t, "volume_size", f->volume_size ? f->volume_size : BUCKET_VOLUME_SIZE_MAX);
     dsdn_text_member_string(t, "versioning", versioning[f->versioning]);
@@ -188,7 +187,8 @@ void client_describe_bucket(struct dsdn_text *t, const struct bucket *bucket)
     dsdn_text_member_string(t, "cipher", client_bucket_cipher(b));
     dsdn_text_member_u64(t, "copies", b->copies);
     dsdn_text_member_u64(t, "keep_ms", b->keep_ms);
-    if (b->format2) describe_features(t, &b->features);
+    dsdn_text_member_u64(t, "format", b->format1 ? 1 : 2);
+    describe_features(t, &b->features);
     client_describe_time(t, "created_ms", b->created_ms);
     client_describe_name(t, "writer", *b->writer.name ? b->writer.name : NULL);
     dsdn_text_key(t, "readers");

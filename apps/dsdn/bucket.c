@@ -143,20 +143,12 @@ static int set(struct call *c, struct dsdn_error *error)
     if (bucket_is_weaker(bucket_settings(c->bucket), &before))
         agent_warn(c->session.client, spoken("warning: this lowers the bucket's redundancy from %s to %s"),
                    bucket_redundancy_option(&before).text, bucket_redundancy_option(bucket_settings(c->bucket)).text);
-    if (before.format2 && which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE))
+    if (which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE))
         agent_info(c->session.client, spoken("upkeep converts what is already stored, by downloading and uploading it; `dsdn bucket compact %s` does so now"), before.name);
-    else if (which & (BUCKET_SET_COPIES | BUCKET_SET_ENC))
-        agent_info(c->session.client, "%s", spoken("what is already stored keeps its cipher and its number of copies"));
+    else if (which & BUCKET_SET_ENC)
+        agent_info(c->session.client, "%s", spoken("what is already stored keeps its cipher"));
     tell_features(c);
     return DSDN_OK;
-}
-
-static int upgrade(struct call *c, struct dsdn_error *error)
-{
-    int rc = client_space_flush(c->space, error);
-    if (!rc && !bucket_settings(c->bucket)->format2) rc = configure(c, BUCKET_SET_FORMAT2, error);
-    if (!rc) say_line(spoken("bucket %s has format 2"), c->settings.name);
-    return rc;
 }
 
 static bool has_reader(const struct call *c)
@@ -371,7 +363,6 @@ static const struct action {
                {"status", " [NAME]", MAYBE_NAME, false, status},
                {"flush", " [NAME]", MAYBE_NAME, true, flush},
                {"set", " NAME [--copies N] [--cipher NAME] [--keep TIME] ...", NAME, true, set},
-               {"upgrade", " NAME", NAME, true, upgrade},
                {"share", " NAME KEY", NAME_AND_KEY, true, add_reader},
                {"unshare", " NAME KEY", NAME_AND_KEY, true, remove_reader},
                {"take-over", " NAME", NAME, true, take_over},
@@ -460,6 +451,7 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     if (rc) return rc;
     const struct client_space_options how = {.number = c.options->space,
                                              .writes = action->writes,
+                                             .only_flushes = action->run == flush,
                                              .days = (uint32_t)c.options->days,
                                              .with_deleted = own.deleted};
     rc = session_open(&c.session, c.options, error);
@@ -529,7 +521,6 @@ const struct cli_command bucket_command = {
              "bucket status [NAME]\n"
              "bucket flush [NAME] [--endpoint URL]\n"
              "bucket set NAME OPTION...\n"
-             "bucket upgrade NAME\n"
              "bucket share|unshare NAME KEY\n"
              "bucket take-over|release|delete NAME [--force]\n"
              "bucket fund TOKENS\n"
@@ -545,7 +536,6 @@ const struct cli_command bucket_command = {
            "Settings:\n"
            "  create, set       make a bucket, or change it with the same options\n"
            "  list, status      show the buckets, or the state of one\n"
-           "  upgrade           convert it to format 2, which versions, locks and --erasure need\n"
            "  share, unshare    let the owner of a public key read it at the printed address, or end that\n"
            "Writing:\n"
            "  flush             wait until all writes of this home and of the S3 gateways are in the log\n"

@@ -84,7 +84,6 @@ static int change_snapshot(struct call *c, int (*change)(struct bucket *, const 
     struct client_space *s = c->visit.space;
     struct bucket *b = c->visit.place.bucket;
     uint64_t serial = 0;
-    if (!bucket_settings(b)->format2 && bucket_writable(b, 0, error) == DSDN_E_LOCKED) return DSDN_E_LOCKED; /* before anything is paid */
     int rc = client_space_fund(s, &(struct space_need){.copies = bucket_settings(b)->copies}, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, change(b, c->snapshot, &serial, error));
     if (!rc) rc = client_space_flush(s, error);
@@ -249,7 +248,7 @@ static int compact(struct call *c, struct dsdn_error *error)
 static int announce_purge(struct call *c, struct bucket_usage *usage, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (!c->visit.place.bucket || !bucket_settings(c->visit.place.bucket)->format2) return DSDN_OK;
+    if (!c->visit.place.bucket) return DSDN_OK;
     int rc = client_space_flush(c->visit.space, error);
     if (rc) return rc;
     if ((rc = client_bucket_survey(c->visit.space, c->visit.place.bucket, usage, &why))) {

@@ -93,8 +93,6 @@ static int check_lockable(const struct visit *v, struct dsdn_error *error)
     const struct options *o = v->session.options;
     const char *name = v->place.name;
     if (v->place.foreign) return dsdn_fail(error, DSDN_E_USAGE, "bucket %s belongs to another key or space, which alone can lock it", name);
-    if (!bucket_settings(v->place.bucket)->format2)
-        return dsdn_fail(error, DSDN_E_USAGE, "a lock needs protocol 6.0.0 and bucket format 2; see `dsdn bucket upgrade %s`", name);
     if (*v->place.key && !o->yes && !o->dry_run && !cli_can_ask())
         return dsdn_fail(error, DSDN_E_USAGE, "a lock covers the whole bucket, and cannot be undone; name dsdn://%s, or add --yes", name);
     return DSDN_OK;

@@ -50,11 +50,9 @@ static void count_volume(void *self, const struct remote_volume *volume)
 void client_bucket_census(struct client_space *s, const struct bucket_id *id, struct bucket_census *census)
 {
     struct counting c = {remote_calls(s->remote), id, census};
-    struct remote_log log;
     *census = (struct bucket_census){0};
-    c.remote->log(c.remote->self, &log);
     c.remote->packs(c.remote->self, id, count_pack, &c);
-    if (log.has_locks) c.remote->volumes(c.remote->self, id, count_volume, &c);
+    c.remote->volumes(c.remote->self, id, count_volume, &c);
 }
 
 /* ---- locks ---- */

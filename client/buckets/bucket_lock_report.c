@@ -79,7 +79,6 @@ int client_locks_report(struct client_space *s, struct bucket *bucket, FILE *out
     struct lock_census census;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc;
-    if (!bucket_settings(bucket)->format2) return DSDN_OK;
     CLIENT_SPACE_AWAIT(rc, s, &why, lock_census_step(bucket, &counting, &census, &why));
     lock_counting_free(counting);
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);

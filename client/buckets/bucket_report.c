@@ -105,7 +105,7 @@ static void put_usage(struct dsdn_text *t, const struct bucket_usage *u)
 static void print_layout(const struct report *r, const struct bucket_settings *b)
 {
     const struct bucket_features *f = &b->features;
-    report_line(r, TR(r, "format:      %u"), 1U + b->format2);
+    report_line(r, TR(r, "format:      %u"), b->format1 ? 1U : 2U);
     if (f->erasure.data)
         report_line(r, TR(r, "erasure:     %u+%u; small writes have %u copies until they are merged"), f->erasure.data, f->erasure.parity, bucket_copies(b));
     else
@@ -114,10 +114,10 @@ static void print_layout(const struct report *r, const struct bucket_settings *b
     if (f->versioning) report_line(r, "%s", f->versioning == BUCKET_VERSIONING_ON ? TR(r, "versioning:  on") : TR(r, "versioning:  suspended"));
 }
 
-static void print_stored(const struct report *r, const struct bucket_census *c, bool format2)
+static void print_stored(const struct report *r, const struct bucket_census *c)
 {
     char tokens[CLI_TOKENS_LEN];
-    if (format2) report_line(r, TR(r, "paid for:    %llu bytes"), (unsigned long long)c->paid_bytes);
+    report_line(r, TR(r, "paid for:    %llu bytes"), (unsigned long long)c->paid_bytes);
     if (c->volumes)
         report_line(r, TR(r, "stored:      %llu bytes in %s and %s, for %s tokens a day"), (unsigned long long)c->bytes,
                     TR_COUNTED(r, c->packs, "pack", "packs"), TR_COUNTED(r, c->volumes, "volume", "volumes"), cli_tokens_text(c->rent_per_day, tokens));
@@ -152,7 +152,7 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
         report_line(r, TR(r, "reader:      %s"), key);
     }
     if (status->generation) report_line(r, TR(r, "commit:      %llu, on %s"), (unsigned long long)status->generation, report_date(r->words, status->moved_ms, date));
-    print_stored(r, &c->log, b->format2);
+    print_stored(r, &c->log);
     if (c->surveyed) {
         print_share(r, TR(r, "             %llu bytes for the history, for %s tokens a day"), &c->usage.history);
         print_share(r, TR(r, "             %llu bytes for snapshots, for %s tokens a day"), &c->usage.snapshot);
@@ -229,7 +229,7 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     dsdn_text_member_u64(json, "packs_without_copies", c.log.empty_cnt);
     dsdn_text_member_decimal(json, "rent_per_day", c.log.rent_per_day);
     if (c.surveyed) put_usage(json, &c.usage);
-    if (bucket_settings(bucket)->format2) put_volumes(json, &c);
+    put_volumes(json, &c);
     put_spool(json, &status, others);
     if (c.surveyed) dsdn_text_member_u64(json, "packs_at_risk", c.usage.weak);
     return client_locks_report(s, bucket, out, json, error);

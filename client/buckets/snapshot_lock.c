@@ -8,15 +8,8 @@ enum { FIRST_LOOK_MS = 100, LOOK_EVERY_MS = 2000 };
 static int check_lockable(struct client_space *s, struct bucket *b, const char *name,
                           struct dsdn_error *error)
 {
-    const struct bucket_remote *remote = remote_calls(s->remote);
     struct bucket_snapshot existing;
     int rc;
-    if (remote->afford_lock(remote->self, 0, error) == DSDN_E_USAGE) return DSDN_E_USAGE;
-    if (!bucket_settings(b)->format2)
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "a lock needs bucket format 2; `dsdn bucket upgrade %s` converts the bucket without moving data",
-            bucket_settings(b)->name);
     if ((rc = client_space_flush(s, error))) return rc;
     CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_find(b, name, &existing, error));
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;

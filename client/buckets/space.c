@@ -115,7 +115,8 @@ static int choose_key(struct client_space *s, char server[SERVER_NAME_MAX + 1], 
 static int open_remote(struct client_space *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
-    int rc = agent_begin_light(a, s->options.writes || s->options.plans ? AGENT_PLANS : AGENT_READS, error);
+    bool plans = (s->options.writes || s->options.plans) && !s->options.only_flushes;
+    int rc = agent_begin_light(a, plans ? AGENT_PLANS : AGENT_READS, error);
     if (rc) return rc;
     s->loop->begun = true;
     if (s->options.writes && (rc = light_check_writing(&a->follower, error))) return rc;
@@ -197,6 +198,7 @@ static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const 
     if (!rc) rc = open_space(s, error);
     if (!rc) rc = client_space_turn(s, error);
     if (!rc && options->nodes_only) rc = await_current_log(s, error);
+    if (!rc && options->writes && agent_is_outdated(a)) rc = client_space_renew(s, error); /* the flush may be refused */
     if (!rc && options->writes) rc = client_space_flush_gateway(s, error);
     if (rc)
         client_space_close(s);

@@ -20,6 +20,7 @@ struct client_space_options {
     uint32_t number;
     bool writes;   /* it waits for other writing commands of this space, and for a running gateway to flush */
     bool plans;    /* it only reads, to price or rehearse a write (AGENT_PLANS) */
+    bool only_flushes; /* with `writes`: it adds no write.  Only then does it open on an outdated network, where it renews the rent at once */
     uint32_t days; /* of rent that is kept paid; 0: 30 */
     bool nodes_only, with_deleted; /* as in space_options.  The first also waits for the newest state of the log */
 };
@@ -87,7 +88,7 @@ int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, stru
 struct space_need {
     uint64_t bytes, files; /* that will be written; both may be 0 */
     uint8_t copies;        /* 0: the most that a bucket of the space has */
-    const struct bucket_settings *settings; /* of the bucket; NULL: the packs are priced as loose ones */
+    const struct bucket_settings *settings; /* of the bucket; NULL: one with `copies` and no features */
 };
 
 /* client_space_fund transfers from the master key what the space lacks for these writes, for what its spool holds, and for the rent of

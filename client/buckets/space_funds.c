@@ -18,7 +18,7 @@
 enum {
     ENTRY_BYTES = 1024, /* of a file in the index, with the runs that are merged and kept */
     CIPHER_SHARE = 100, /* tags add less than one byte in so many */
-    LIKELY_ENTRY_BYTES = 128, /* these two are for an estimate, which is no upper bound in format 2 */
+    LIKELY_ENTRY_BYTES = 128, /* these two are for an estimate, which is no upper bound */
     LIKELY_CIPHER_SHARE = 4000,
     USUAL_COPIES = 3,
     TRIES = 3, /* of a transfer whose nonce another command has used */
@@ -49,8 +49,7 @@ static int most_copies(struct client_space *s, uint8_t *copies, struct dsdn_erro
 /* The spool and the nodes may allow only smaller volumes. */
 static struct bucket_settings as_written_here(const struct client_space *s, struct bucket_settings settings)
 {
-    if (settings.format2)
-        settings.features.volume_size = fill_policy(remote_calls(s->remote), &settings, spool_default_max(s->own_dir, 0)).full;
+    settings.features.volume_size = fill_policy(remote_calls(s->remote), &settings, spool_default_max(s->own_dir, 0)).full;
     return settings;
 }
 
@@ -123,7 +122,6 @@ static void add_packs(struct quote *q, uint64_t bytes)
 {
     uint64_t rest = bytes % BUCKET_PACK_MAX;
     q->stored += bytes;
-    q->chunks += (uint32_t)(bytes / BUCKET_PACK_MAX) + (rest != 0);
     q->paid += bytes - rest + dsdn_rent_size(rest, rest != 0);
 }
 
@@ -141,13 +139,13 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     if (rc) return rc;
     settings = as_written_here(s, settings);
     *q = (struct quote){.size = bytes, .in_bucket = true, .rented = dsdn_rent_known(state) && dsdn_storage_price(state) > 0};
-    add_packs(q, bytes + bytes / (settings.format2 ? LIKELY_CIPHER_SHARE : CIPHER_SHARE));
-    add_packs(q, files * (settings.format2 ? LIKELY_ENTRY_BYTES : ENTRY_BYTES));
+    add_packs(q, bytes + bytes / LIKELY_CIPHER_SHARE);
+    add_packs(q, files * LIKELY_ENTRY_BYTES);
     uint64_t lacks = shortfall(s, q->stored, &settings, &quote);
-    if (settings.format2) q->chunks = (uint32_t)quote.chunks;
+    q->chunks = (uint32_t)quote.chunks;
     if (put->erasure_data) q->stored = q->paid = quote.bytes;
     q->deposit = quote.deposit;
-    q->reserve = lacks && settings.format2 ? quote.reserve + quote.spare : 0;
+    q->reserve = lacks ? quote.reserve + quote.spare : 0;
     q->days = quote.days;
     const struct dsdn_rent_view view = client_rent_view(s->client, s->key.public_key);
     q->cost = dsdn_rent_forecast(&view, q->paid * put->copies, quote.days * (DSDN_DAY_MS / 1000));

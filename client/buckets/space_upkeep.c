@@ -60,20 +60,12 @@ static int run(struct client_space *s, const char *name, enum upkeep_mode mode, 
     return rc || mode != UPKEEP_PURGE ? rc : sweep(s, name, ran, report, error);
 }
 
-static void add_pack(void *self, const struct remote_pack *pack)
-{
-    struct space_need *need = self;
-    if (pack->deleted) return;
-    need->bytes += pack->size;
-    if (pack->copies > need->copies) need->copies = pack->copies;
-}
-
-/* A round of format 2 tells what it was about to write.  False: tokens are not what is missing, or cannot be had. */
+/* A round tells what it was about to write.  False: tokens are not what is missing, or cannot be had. */
 static bool fund_plan(struct client_space *s, const char *name, uint64_t bytes, struct dsdn_error *error)
 {
     struct remote_status before, after;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct bucket_settings settings = {.format2 = true, .copies = USUAL_COPIES};
+    struct bucket_settings settings = {.copies = USUAL_COPIES};
     struct bucket *b = NULL;
     if (name && !space_find(s->space, name, &b, NULL)) settings = *bucket_settings(b);
     bucket_release(b);
@@ -98,18 +90,8 @@ static int run_funded(struct client_space *s, const char *name, enum upkeep_mode
 
 int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error)
 {
-    const struct bucket_remote *remote = remote_calls(s->remote);
-    struct space_need need = {0};
-    struct bucket_id id;
-    bucket_id_of(&s->key, name, &id);
     int rc = client_space_flush(s, error);
-    if (rc) return rc;
-    if ((rc = run_funded(s, name, mode, report, error)) == DSDN_E_INCOMPLETE && !report->planned_bytes) {
-        remote->packs(remote->self, &id, add_pack, &need);
-        if (!need.copies || !remote->afford(remote->self, need.bytes, &(struct bucket_settings){.copies = need.copies}, NULL)) return rc; /* tokens are not what is missing */
-        if (!(rc = client_space_fund(s, &need, error))) rc = run(s, name, mode, report, error);
-    }
-    return rc;
+    return rc ? rc : run_funded(s, name, mode, report, error);
 }
 
 /* The time of DIR/upkeep is that of the last attempt. */

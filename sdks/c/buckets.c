@@ -57,6 +57,7 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
     *v = (struct visit){.call = call};
     const struct client_space_options how = {.number = call->sdk->space, .writes = writes && !o->dry_run, .plans = writes,
                                              .days = (uint32_t)o->days,
+                                             .only_flushes = o->operation == SDK_FLUSH,
                                              .with_deleted = o->operation == SDK_UNDELETE || o->operation == SDK_RESTORE};
     int rc = client_space_open(client, &how, &v->space, error);
     if (rc) return rc;

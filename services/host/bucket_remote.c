@@ -33,7 +33,7 @@ static void read_log(void *self, struct remote_log *log)
     follower_status(r->options.follower, &status);
     *log = (struct remote_log){.live = remote_is_live(r) && light_is_consistent(r->options.follower),
                                .fallback = status.included && status.included < status.next, /* none is included without a primary */
-                               .has_locks = head->version >= DSDN_PROTOCOL(6, 0, 0),
+                               .protocol = head->version,
                                .sequence = head->sequence ? head->sequence - 1 : 0,
                                .settled = status.settled ? status.settled - 1 : 0,
                                .time_ms = head->time_ms,

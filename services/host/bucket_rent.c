@@ -30,7 +30,6 @@ enum {
     TRANSIT_S = 3600,   /* rent runs on while a transaction is on its way */
     PAYLOAD_LEN = 120,  /* none of a space's events is longer */
     COMMIT_PACKS = 2,   /* the last one with data, and the one with the index */
-    PACKS_A_COMMIT = 8, /* in a long write */
     KEPT_COMMITS = 2,   /* their fees never go into the lease, so that the owner can still delete */
     SPARE_COMMITS = 16,
     USUAL_COPIES = 3,
@@ -110,7 +109,7 @@ static uint64_t lacks(const struct remote *r, uint64_t bytes, uint64_t seconds)
     return dsdn_rent_needed(&view, bytes, seconds);
 }
 
-/* The log takes no declaration for a lease that ends sooner.  From protocol 3.0.0 on that time is a deposit, which `lacks` adds. */
+/* For renewals on protocol 2.0.0, where the grace period is the end of the lease.  Later it is a deposit, which `lacks` adds. */
 static uint64_t grace_seconds(const struct dsdn_state *s)
 {
     return dsdn_rent_deposits(s) ? 0 : (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000;
@@ -132,7 +131,7 @@ static uint64_t paid_seconds(const struct remote *r)
 static uint64_t least_rent(const struct remote *r, const struct remote_cost *cost, uint64_t margin_s)
 {
     uint64_t bytes = dsdn_capped_add(cost->bytes, dsdn_rent_size(0, BUCKET_SLOTS) * cost->container_copies);
-    return cost->declares ? lacks(r, bytes ? bytes : 1, grace_seconds(remote_state(r)) + margin_s) : 0;
+    return cost->declares ? lacks(r, bytes ? bytes : 1, margin_s) : 0;
 }
 
 /* ---- the payer ---- */
@@ -380,7 +379,7 @@ uint64_t remote_rent_surplus(const struct remote *r)
     const struct dsdn_state *s = remote_state(r);
     struct dsdn_lease_now lease;
     if (!read_lease(r, &lease)) return 0;
-    uint64_t seconds = paid_seconds(r) + TRANSIT_S + (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 - grace_seconds(s);
+    uint64_t seconds = paid_seconds(r) + TRANSIT_S + (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000;
     const struct dsdn_rent_view view = view_of(r);
     uint64_t surplus = dsdn_capped_sub(
         lease.left,
@@ -393,8 +392,7 @@ uint64_t remote_rent_surplus(const struct remote *r)
 /* Packs are assumed to be full. */
 static struct fill_plan plan_write(uint64_t bytes, const struct bucket_settings *settings)
 {
-    uint64_t packs = bytes / BUCKET_PACK_MAX, commits = 1 + packs / PACKS_A_COMMIT, full = settings->features.volume_size;
-    if (!settings->format2) return (struct fill_plan){.commits = commits, .loose_packs = packs, .loose_bytes = bytes};
+    uint64_t full = settings->features.volume_size;
     return fill_plan_of(&(struct volume_policy){.min = VOLUME_MIN, .full = full ? full : BUCKET_VOLUME_SIZE_MAX}, bytes);
 }
 
@@ -421,17 +419,15 @@ static void add_volumes(const struct remote *r, uint64_t volumes, uint64_t bytes
                                                                   : dsdn_capped_mul(bytes, settings->copies));
 }
 
-/* In format 2, the plan counts every pack, and the commits share a container. */
+/* The plan counts every pack, and the commits share a container. */
 static void add_commits(const struct remote *r, uint64_t commits, const struct bucket_settings *settings, struct write_cost *cost)
 {
     enum { OBJECT_ROWS = 2, MOVE_EVENTS = 2 };
     uint8_t copies = bucket_copies(settings);
-    uint64_t packs = settings->format2 ? commits : commits * COMMIT_PACKS;
-    uint64_t fees = dsdn_capped_mul(commits, commit_fees(r, copies) - COMMIT_PACKS * pack_fees(r, copies));
-    if (settings->format2) fees = dsdn_storage_row_price(remote_state(r), OBJECT_ROWS) + commits * gas_fee(r, MOVE_EVENTS);
-    add_chunks(r, packs, copies, cost);
+    uint64_t fees = dsdn_storage_row_price(remote_state(r), OBJECT_ROWS) + commits * gas_fee(r, MOVE_EVENTS);
+    add_chunks(r, commits, copies, cost);
     cost->total.fees = dsdn_capped_add(cost->total.fees, fees);
-    cost->total.bytes = dsdn_capped_add(cost->total.bytes, packs * DSDN_RENT_LEAST * copies);
+    cost->total.bytes = dsdn_capped_add(cost->total.bytes, commits * DSDN_RENT_LEAST * copies);
     cost->rows++;
 }
 
@@ -469,7 +465,7 @@ static int afford(void *self, uint64_t bytes, const struct bucket_settings *sett
     const struct remote *r = self;
     if (!r->options.key) return dsdn_fail(error, DSDN_E_INCOMPLETE, "there is no key to pay with");
     struct remote_cost cost = cost_of_write(r, bytes, settings).total;
-    if (settings->format2) cost.fees += pack_fees(r, bucket_copies(settings)); /* the index may get a pack of its own */
+    cost.fees += pack_fees(r, bucket_copies(settings)); /* the index may get a pack of its own */
     uint64_t least = least_rent(r, &cost, DAY_S), prudent = bytes ? lacks(r, cost.bytes, paid_seconds(r) / 2) : 0;
     const struct dsdn_rent_view view = view_of(r);
     if (bytes && exceeds_limit(r, dsdn_capped_add(cost.bytes, (uint64_t)BUCKET_PACK_MAX * bucket_copies(settings))))
@@ -525,7 +521,6 @@ static void reserve_for_locks(void *self, uint64_t units)
 static int afford_lock(void *self, uint64_t units, struct dsdn_error *error)
 {
     const struct remote *r = self;
-    if (!dsdn_locks_known(remote_state(r))) return dsdn_fail(error, DSDN_E_USAGE, "a lock needs a network with rent and protocol 6.0.0");
     uint64_t needed = dsdn_capped_add(units, r->reserved), balance = remote_balance(r);
     return needed <= balance || needed <= balance + drawable(r) ? DSDN_OK : fail_short(r, "to pay for locks in advance", needed, error);
 }

@@ -13,6 +13,7 @@
 #include "roles/codes.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
+#include "roles/protocol.h"
 #include "roles/storage/queries.h"
 #include "services/host/light.h"
 #include "services/host/usage.h"
@@ -293,16 +294,22 @@ static int check_may_submit(const struct remote *r, struct dsdn_error *error)
 {
     if (!r->options.coordinators) return dsdn_fail(error, DSDN_E_LOCKED, "the space is open for reading only");
     if (r->tracker.pending && r->purpose == FOR_SPACE) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record the previous transaction");
-    if (dsdn_head(remote_state(r))->version < DSDN_PROTOCOL(2, 0, 0)) return dsdn_fail(error, DSDN_E_USAGE, "buckets need protocol 2.0.0 or later");
     if (coordinators_have_route(r->options.coordinators)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "there is no way to submit transactions; use --coordinator or --join");
+}
+
+/* An outdated network takes only rent and requests for proofs. */
+static int check_may_write(const struct remote *r, struct dsdn_error *error)
+{
+    int rc = dsdn_protocol_require_full(dsdn_head(remote_state(r))->version, error);
+    return rc ? rc : check_may_submit(r, error);
 }
 
 static int submit(void *self, const struct remote_change *changes, uint32_t cnt, struct dsdn_error *error)
 {
     struct remote *r = self;
     struct transaction t = {.remote = r};
-    int rc = check_may_submit(r, error);
+    int rc = check_may_write(r, error);
     if (!rc && cnt > REMOTE_CHANGES_MAX) rc = dsdn_fail(error, DSDN_E_USAGE, "a transaction has at most %d changes", REMOTE_CHANGES_MAX);
     for (const struct remote_change *c = changes; !rc && c < changes + cnt; c++)
         rc = add_change(&t, changes, cnt, c, error);
@@ -310,8 +317,7 @@ static int submit(void *self, const struct remote_change *changes, uint32_t cnt,
     r->result = (struct dsdn_error)DSDN_ERROR_INIT;
     if (!t.cnt) return DSDN_OK; /* the log has all of it already */
     rc = remote_rent_due(r, &t.cost, &t.payment, error);
-    if (!rc && dsdn_head(remote_state(r))->version >= DSDN_PROTOCOL(6, 0, 0) &&
-        !censuses_note(&r->censuses, remote_state(r), changes, cnt))
+    if (!rc && !censuses_note(&r->censuses, remote_state(r), changes, cnt))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     return rc ? rc : send_transaction(r, &t, error);
 }
@@ -320,7 +326,7 @@ int remote_withdraw(struct remote *r, const uint8_t to[32], uint64_t *units, str
 {
     struct transaction t = {.remote = r};
     char tokens[CLI_TOKENS_LEN];
-    int rc = check_may_submit(r, error);
+    int rc = check_may_write(r, error);
     if (rc) return rc;
     uint64_t balance = remote_balance(r), rent = *units ? 0 : remote_rent_surplus(r), fees = payer_transfer_fees(&r->payer, to, balance + rent);
     uint64_t gas_fee = payer_fee(&r->payer, (1u + !!rent) * payer_event_gas(dsdn_EVENT_transfer, PAYLOAD_MAX));

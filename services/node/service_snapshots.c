@@ -30,8 +30,7 @@ void hosted_snapshots_close(struct hosted *h)
 
 static bool may_lock(const struct hosted *h)
 {
-    return h->places.renews && bucket_settings(h->data.bucket)->format2 &&
-           clock_ticks() >= h->data.snapshots.unlocked_ms;
+    return h->places.renews && clock_ticks() >= h->data.snapshots.unlocked_ms;
 }
 
 static int check_price(struct hosted *h, uint64_t until_ms, struct dsdn_error *error)

@@ -108,8 +108,6 @@ static bool asks_for_lock(const struct call *c)
 
 static int enable_lock(struct call *c, struct bucket_features *features)
 {
-    if (space_check_features(c->task.tasks->options.space, &(struct bucket_settings){.features.lock.enabled = true}, NULL))
-        return call_decline(c, S3_NOT_IMPLEMENTED, LOCK_HEADER, "Object lock needs protocol 6.0.0, which this network does not run yet.");
     if (!c->caller.key.scope.admin) return call_decline(c, S3_ACCESS_DENIED, LOCK_HEADER, "Creating a bucket with object lock " NEEDS_ADMIN);
     features->lock.enabled = true;
     return DSDN_OK;

@@ -161,7 +161,7 @@ int call_edit(struct call *c, struct version_edit *edits, uint32_t cnt, task_ste
 uint64_t call_time_ms(const struct call *c)
 {
     uint64_t clock_ms = clock_time(), log_ms = lock_now(c->bucket);
-    return clock_ms < log_ms && bucket_settings(c->bucket)->format2 ? log_ms : clock_ms;
+    return clock_ms < log_ms ? log_ms : clock_ms;
 }
 
 struct raw_key setting_key(const char *name)

@@ -187,7 +187,7 @@ int call_next(struct call *c, struct dsdn_view prefix);
 int call_write(struct call *c, const struct bucket_change *changes, uint32_t cnt, task_step *then);
 /* call_edit is task_edit on c->bucket. */
 int call_edit(struct call *c, struct version_edit *edits, uint32_t cnt, task_step *then);
-/* The time of a write: the clock's, but in format 2 never earlier than the log's, by which lifecycle rules count. */
+/* The time of a write: the clock's, but never earlier than the log's, by which lifecycle rules count. */
 uint64_t call_time_ms(const struct call *c);
 /* A setting is a text that the bucket keeps under a name.  *value is NULL if there is none, and otherwise points into c->entry. */
 int call_get_setting(struct call *c, struct bucket *bucket, const char *name, const char **value);

@@ -108,12 +108,13 @@ static int take_over(struct s3_daemon *d, struct dsdn_error *error)
 static void check_defaults(struct s3_daemon *d)
 {
     struct bucket_settings settings = d->options->defaults;
+    const struct bucket_features *f = &settings.features;
     struct dsdn_error why = DSDN_ERROR_INIT;
     settings.copies = (uint8_t)d->options->copies;
     d->checked_defaults = true;
-    if (bucket_features_used(&settings.features) && space_check_features(d->space, &settings, &why))
+    if ((f->tier || f->erasure.data || f->volume_size) && space_check_features(d->space, &settings, &why))
         dsdn_line(&d->host.lines, DSDN_WARN, "s3", "no bucket can be created with this %s: %s",
-                  settings.features.tier ? "--tier, --erasure or --volume-size" : "--erasure or --volume-size", why.message);
+                  f->tier ? "--tier, --erasure or --volume-size" : "--erasure or --volume-size", why.message);
 }
 
 static int on_duties(void *self, struct dsdn_error *error)

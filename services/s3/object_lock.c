@@ -66,8 +66,7 @@ int op_put_lock_rule(struct task *t)
         return CALL_REFUSE(c, S3_MALFORMED_XML, "ObjectLockEnabled must be Enabled.");
     features.lock = (struct bucket_lock_rule){.enabled = true};
     if (rule && (rc = read_default(c, s3_xml_child(rule, "DefaultRetention"), &features.lock))) return rc;
-    /* The refusal for format 1 says how to upgrade. */
-    if (bucket_settings(c->bucket)->format2 && features.versioning != BUCKET_VERSIONING_ON)
+    if (features.versioning != BUCKET_VERSIONING_ON)
         return CALL_REFUSE(c, S3_INVALID_BUCKET_STATE, "Enable versioning before object lock.");
     return call_configure(c, BUCKET_SET_LOCK, &features);
 }

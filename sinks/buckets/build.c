@@ -2,6 +2,7 @@
 #include "sinks/buckets/build_private.h"
 
 #include "log/array.h"
+#include "sinks/buckets/configuration.h"
 
 #include <stdlib.h>
 
@@ -76,6 +77,7 @@ int attempt_begin(struct bucket *b, uint64_t limit, struct dsdn_error *error)
     struct attempt *a = b->attempt = calloc(1, sizeof *a);
     if (!a || !(a->builder = calloc(1, sizeof *a->builder))) return build_no_memory(error);
     a->commit = b->commit;
+    a->commit.settings.format1 = false;
     a->commit.generation++;
     a->commit.time_ms = b->space->time_ms;
     memcpy(a->commit.previous, b->root, 32);
@@ -96,8 +98,7 @@ static int finish(struct bucket *b, struct dsdn_error *error)
     struct bucket_span span;
     uint8_t record[BUCKET_COMMIT_MAX];
     uint32_t len;
-    if (a->commit.settings.format2 && !b->commit.settings.format2 && b->commit.generation)
-        a->commit.upgraded_ms = space_log(b->space).time_ms;
+    if (!a->commit.upgraded_ms && bucket_began_in_format_1(b)) a->commit.upgraded_ms = space_log(b->space).time_ms;
     int rc = bucket_commit_seal(&a->commit, &b->id, record, &len, error);
     if (!rc) rc = build_append(b, (struct dsdn_view){record, len}, PACKS_LAST, &span, error);
     if (rc) return rc;
@@ -114,7 +115,6 @@ static int finish(struct bucket *b, struct dsdn_error *error)
 static int plan_map(struct bucket *b, bool *done, struct dsdn_error *error)
 {
     const struct attempt *a = b->attempt;
-    if (!b->settings.format2 && LIST_EMPTY(&b->moves)) return DSDN_OK;
     if (a->commit.settings.deleted && a->builder->forgets) return map_build_plan(b, MAP_DROP, done, error);
     if (a->commit.settings.deleted && a->builder->cleared && b->map_failed) return DSDN_OK;
     return map_build_plan(b, a->builder->merge_all ? MAP_REWRITE : MAP_KEEP, done, error);

@@ -167,10 +167,8 @@ static int end_versions(struct attempt *a, struct dsdn_error *error)
 {
     struct builder *u = a->builder;
     int rc = DSDN_OK;
-    if (u->versions.cnt && !a->commit.settings.features.versioning) {
-        a->commit.settings.format2 = true;
+    if (u->versions.cnt && !a->commit.settings.features.versioning)
         a->commit.settings.features.versioning = BUCKET_VERSIONING_SUSPENDED;
-    }
     for (const struct pending_key *node = u->versions.keys.first[0]; node && !rc; node = node->next[0])
         rc = build_add_item(u, node->latest->key, node->latest->value, NULL, error);
     return rc;

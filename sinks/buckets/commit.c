@@ -50,7 +50,6 @@ static const char *fault_of(const struct bucket_commit *commit)
     if (!settings->copies || settings->copies > COPIES_MAX) return "the number of copies is not between 1 and 16";
     if (settings->reader_cnt > BUCKET_READERS_MAX || commit->run_cnt > BUCKET_RUNS_MAX || commit->progress_cnt > BUCKET_PROGRESS_MAX)
         return "it has too many readers, runs or origins";
-    if (!settings->format2 && (commit->map_cnt || bucket_features_used(&settings->features))) return "its map or its settings need format 2";
     if (commit->map_cnt > BUCKET_RUNS_MAX) return "its map has too many runs";
     const char *fault = bucket_features_fault(&settings->features);
     if (!fault) fault = fault_of_runs(commit->runs, commit->run_cnt, settings->enc);
@@ -98,7 +97,6 @@ static void put_body(uint8_t **out, const struct bucket_commit *commit)
         bytes_put_number(out, commit->progress[i].serial, 8);
         bytes_put_number(out, commit->progress[i].generation, 8);
     }
-    if (!settings->format2) return;
     bucket_features_encode(&settings->features, *out);
     *out += BUCKET_FEATURES_LEN;
     bytes_put_number(out, commit->upgraded_ms, 8);
@@ -113,7 +111,7 @@ int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_i
     const char *fault = fault_of(commit);
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "cannot write a commit: %s", fault);
     memcpy(record, MAGIC, sizeof MAGIC);
-    record[sizeof MAGIC] = settings->format2 ? 2 : 1;
+    record[sizeof MAGIC] = VERSION_MAX;
     digest_of(id, record + DIGEST_AT);
 
     uint8_t key[32], readers[1 + BUCKET_READERS_MAX][32];
@@ -192,7 +190,7 @@ static bool get_body(struct bytes_in *in, struct bucket_commit *commit)
         commit->progress[i].serial = bytes_get_number(in, 8);
         commit->progress[i].generation = bytes_get_number(in, 8);
     }
-    if (settings->format2) {
+    if (!settings->format1) {
         uint8_t features[BUCKET_FEATURES_LEN] = {0};
         bytes_get(in, features, sizeof features);
         commit->upgraded_ms = bytes_get_number(in, 8);
@@ -213,7 +211,7 @@ static int read_body(const uint8_t *body, size_t len, uint8_t version, uint8_t e
     struct bytes_in in = {body, body + len, false};
     memset(commit, 0, sizeof *commit);
     commit->settings.enc = enc;
-    commit->settings.format2 = version == 2;
+    commit->settings.format1 = version == 1;
     const char *fault = get_body(&in, commit) ? fault_of(commit) : "its fields cannot be parsed";
     return fault ? malformed(error, fault) : 0;
 }

@@ -32,7 +32,7 @@ struct bucket_settings {
     struct bucket_writer writer;
     uint32_t reader_cnt;
     uint8_t readers[BUCKET_READERS_MAX][32]; /* Ed25519 keys */
-    bool format2;                            /* it stays set, even if the bucket is deleted and created again */
+    bool format1;                            /* the head's record has format 1, which is only read.  The next commit converts the bucket */
     struct bucket_features features;
 };
 
@@ -51,15 +51,15 @@ struct bucket_commit {
     uint64_t generation;  /* 1 for the first */
     uint8_t previous[32]; /* the root before; zeros for the first */
     uint64_t time_ms;
-    uint64_t upgraded_ms; /* the log's time at the upgrade from format 1; 0: there was none */
+    uint64_t upgraded_ms; /* the log's time at the conversion from format 1; 0: there was none */
     struct bucket_settings settings;
     uint32_t run_cnt, progress_cnt, map_cnt;
     struct bucket_run runs[BUCKET_RUNS_MAX];              /* oldest first */
     struct bucket_progress progress[BUCKET_PROGRESS_MAX]; /* newest first */
-    struct bucket_run map[BUCKET_RUNS_MAX];               /* oldest first; format 2 only */
+    struct bucket_run map[BUCKET_RUNS_MAX];               /* oldest first */
 };
 
-/* bucket_commit_seal writes the record.  USAGE: a reader's key is not valid. */
+/* bucket_commit_seal writes the record, in format 2.  USAGE: a reader's key is not valid. */
 int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_id *id, uint8_t record[BUCKET_COMMIT_MAX], uint32_t *len,
                        struct dsdn_error *error);
 void bucket_root_of(uint64_t pack, struct dsdn_view record, uint8_t root[32]);

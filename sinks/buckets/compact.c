@@ -49,7 +49,7 @@ struct compaction {
 /* If a snapshot is taken every night, one always needs each of the head's packs, and may lock its volume. */
 static bool has_snapshot_series(const struct bucket_survey *v)
 {
-    return v->head.settings.format2 && v->history.snapshot_cnt >= SERIES_MIN;
+    return v->history.snapshot_cnt >= SERIES_MIN;
 }
 
 /* Rewriting a pack that a snapshot needs stores its bytes twice, until that is deleted. */
@@ -78,7 +78,7 @@ static bool is_candidate(const struct bucket_survey *v, const struct surveyed_pa
 {
     if (!(p->data + p->index) || p->marks & MARK_BUSY || (p->index && !with_index)) return false;
     if (p->volume && !survey_volume(v, p->volume)->sparse) return false;
-    return is_sparse(v, p) || (p->size < SMALL_PACK && !(p->marks & MARK_SNAPSHOT) && !v->head.settings.format2);
+    return is_sparse(v, p);
 }
 
 static bool is_to_purge(const struct bucket_survey *v, const struct surveyed_pack *p)
@@ -86,14 +86,8 @@ static bool is_to_purge(const struct bucket_survey *v, const struct surveyed_pac
     return p->data && p->data < p->size && !(p->marks & MARK_SNAPSHOT) && !(p->volume && survey_volume(v, p->volume)->locked);
 }
 
-/* In format 2, merging already saves what small packs cost beyond their bytes. */
-static double rent_of(const struct bucket_survey *v, const struct surveyed_pack *p)
-{
-    return v->head.settings.format2 ? survey_rent_in_volume(v, p->size) : survey_rent(v, (struct volume_code){.copies = p->copies}, p->size);
-}
-
 /* What a rewrite saves in UPKEEP_PAYBACK_DAYS after all that it costs.  The old packs are paid for until the history lets them go.  With
- * `with_index` the whole index is written again. */
+ * `with_index` the whole index is written again.  Merging already saves what small packs cost beyond their bytes. */
 static double gain(const struct bucket_survey *v, bool with_index)
 {
     const struct bucket_remote *remote = v->bucket->space->options.remote;
@@ -106,14 +100,14 @@ static double gain(const struct bucket_survey *v, bool with_index)
         if (!chosen && !(with_index && p->index)) continue;
         bytes += p->index + (chosen ? p->data : 0);
         if (chosen)
-            before += rent_of(v, p);
+            before += survey_rent_in_volume(v, p->size);
         else if (!p->data && !(p->marks & MARK_SNAPSHOT))
-            index_kept += rent_of(v, p);
+            index_kept += survey_rent_in_volume(v, p->size);
     }
     uint64_t packs = (bytes + BUCKET_PACK_MAX - 1) / BUCKET_PACK_MAX;
     remote->prices(remote->self, (uint32_t)(bytes / packs), bucket_copies(settings), &rent, &fees);
     double after = (double)packs * (double)rent, overlap = (double)settings->keep_ms / UPKEEP_DAY_MS;
-    if (v->head.settings.format2 && bytes >= v->policy.min) {
+    if (bytes >= v->policy.min) {
         packs = howmany(bytes, v->policy.full);
         after = survey_rent_in_volume(v, bytes);
         volume_prices(remote, v->policy.large, v->policy.full, &rent, &fees);

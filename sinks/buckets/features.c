@@ -36,11 +36,6 @@ const char *bucket_features_fault(const struct bucket_features *f)
     return lock_fault(&f->lock);
 }
 
-bool bucket_features_used(const struct bucket_features *f)
-{
-    return f->volume_size || f->erasure.data || f->versioning || f->lock.enabled || f->tier;
-}
-
 void bucket_features_encode(const struct bucket_features *f, uint8_t out[BUCKET_FEATURES_LEN])
 {
     bytes_put_number(&out, f->erasure.data, 1);

@@ -1,4 +1,4 @@
-/* features.h: the settings that format 2 adds to a bucket, as commits and the journal store them
+/* features.h: the optional settings of a bucket, as commits and the journal store them
  * (docs/formats/bucket.md).  Pure functions. */
 #ifndef DSDN_SINKS_BUCKETS_FEATURES_H
 #define DSDN_SINKS_BUCKETS_FEATURES_H
@@ -25,7 +25,7 @@ struct bucket_lock_rule {
     uint16_t days, years; /* for how long; with a mode, exactly one of them is not 0 */
 };
 
-/* All zero in format 1. */
+/* A commit of format 1 has none, so they are all zero. */
 struct bucket_features {
     uint64_t volume_size; /* of a full volume; 0: BUCKET_VOLUME_SIZE_MAX */
     struct bucket_erasure erasure;
@@ -36,7 +36,6 @@ struct bucket_features {
 
 /* Says what is wrong with them, or returns NULL. */
 const char *bucket_features_fault(const struct bucket_features *features);
-bool bucket_features_used(const struct bucket_features *features);
 void bucket_features_encode(const struct bucket_features *features, uint8_t out[BUCKET_FEATURES_LEN]);
 /* False: they have a fault. */
 bool bucket_features_decode(const uint8_t bytes[BUCKET_FEATURES_LEN], struct bucket_features *features);

@@ -1,14 +1,7 @@
-/* features_change.c: which settings of format 2 a bucket may get. */
+/* features_change.c: which features a bucket may get. */
 #include "sinks/buckets/private.h"
 
 #include "sinks/buckets/tier.h"
-
-static int check_network(const struct space *s, const char *wanted, struct dsdn_error *error)
-{
-    if (space_log(s).has_locks) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "%s needs protocol 6.0.0, which this network does not run yet",
-                     wanted);
-}
 
 static int check_operators(const struct space *s, struct bucket_erasure code, struct dsdn_error *error)
 {
@@ -29,23 +22,6 @@ static int check_tier(const struct space *s, const struct bucket_settings *setti
     return tier ? remote->offers_tier(remote->self, tier, tier_copies(tier), error) : DSDN_OK;
 }
 
-static int check_format(const struct space *s, unsigned which, const struct bucket_settings *settings,
-                        struct dsdn_error *error)
-{
-    if (settings->format2) return DSDN_OK;
-    const char *wanted = "a volume size";
-    if (which & BUCKET_SET_ERASURE) wanted = "erasure coding";
-    if (which & BUCKET_SET_VERSIONING) wanted = "versioning";
-    if (which & BUCKET_SET_LOCK) wanted = "object lock";
-    if (which & BUCKET_SET_TIER) wanted = "a tier";
-    int rc = check_network(s, wanted, error);
-    if (rc) return rc;
-    return dsdn_fail(
-        error, DSDN_E_USAGE,
-        "%s needs bucket format 2; `dsdn bucket upgrade %s` converts the bucket without moving data", wanted,
-        settings->name);
-}
-
 /* `after` is what the change would make of them. */
 static const char *fault_of_change(unsigned which, const struct bucket_features *given,
                                    struct bucket_features after)
@@ -62,12 +38,8 @@ static const char *fault_of_change(unsigned which, const struct bucket_features 
 int features_change(const struct space *s, unsigned which, const struct bucket_features *given,
                     struct bucket_settings *settings, struct dsdn_error *error)
 {
-    int rc = which & BUCKET_SET_FORMAT2 ? check_network(s, "bucket format 2", error) : DSDN_OK;
-    if (rc) return rc;
-    if (which & BUCKET_SET_FORMAT2) settings->format2 = true;
+    int rc = DSDN_OK;
     if (!(which & BUCKET_SET_FEATURES)) return DSDN_OK;
-    rc = check_format(s, which, settings, error);
-    if (rc) return rc;
     transaction_set_features(which, given, &settings->features);
     const char *fault = fault_of_change(which, given, settings->features);
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "%s", fault);
@@ -85,15 +57,16 @@ int features_start(const struct space *s, const struct bucket_features *given,
     if (given->versioning) which |= BUCKET_SET_VERSIONING;
     if (given->lock.enabled) which |= BUCKET_SET_LOCK;
     if (given->tier) which |= BUCKET_SET_TIER;
-    settings->format2 = space_log(s).has_locks;
     int rc = features_change(s, which, given, settings, error);
     return rc ? rc : bucket_tier_check(settings, error);
 }
 
-int space_check_features(const struct space *s, struct bucket_settings *settings, struct dsdn_error *error)
+int space_check_features(const struct space *s, const struct bucket_settings *settings,
+                         struct dsdn_error *error)
 {
-    const struct bucket_features given = settings->features;
-    return features_start(s, &given, settings, error);
+    struct bucket_settings started = *settings;
+    int rc = dsdn_protocol_require_full(space_log(s).protocol, error);
+    return rc ? rc : features_start(s, &settings->features, &started, error);
 }
 
 int bucket_check_features(const struct bucket *b, unsigned which, const struct bucket_features *features,

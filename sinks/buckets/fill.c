@@ -109,21 +109,12 @@ struct fill_plan fill_plan_of(const struct volume_policy *policy, uint64_t bytes
 
 /* ---- volumes ---- */
 
-/* The format of a bucket with leftovers is not known yet. */
-static bool packs_wait(void *self, const struct bucket_id *id)
-{
-    const struct space *s = self;
-    for (const struct bucket *b = s->buckets; b; b = b->next)
-        if (b->ours && !memcmp(&b->id, id, sizeof *id)) return !b->known || b->settings.format2;
-    return false;
-}
-
 int fill_open(struct space *s, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     s->sizes_spool = !s->options.spool_max;
     fill_size_spool(s);
-    if (space_writes(s)) packs_wait_if(s->packs, packs_wait, s);
+    if (space_writes(s)) packs_use_volumes(s->packs);
     for (struct bucket *b = s->buckets; b && !rc && !space_writes(s); b = b->next)
         rc = fill_show_volumes(b, error);
     return rc;
@@ -156,7 +147,7 @@ int fill_send_needed(struct bucket *b, struct dsdn_error *error)
 {
     struct packs *packs = b->space->packs;
     int rc = DSDN_OK;
-    if (b->settings.format2 && packs_filling(packs, &b->id).has_needs) {
+    if (packs_filling(packs, &b->id).has_needs) {
         const struct volume_policy policy = policy_for_needed(b);
         rc = packs_send_needed(packs, &b->id, &policy, b->settings.enc, error);
     }
@@ -179,7 +170,7 @@ static void end_waits(struct bucket *b, const struct packs_filling *f)
 int fill_step(struct bucket *b, struct dsdn_error *error)
 {
     struct packs *packs = b->space->packs;
-    if (!b->settings.format2) {
+    if (!b->settings.copies) { /* there is no such bucket any more, so they are discarded */
         packs_keep_loose(packs, &b->id, 0);
         return DSDN_OK;
     }
@@ -238,7 +229,6 @@ static bool is_busy(struct bucket *b, const struct packs_filling *f, uint64_t ag
 enum fill_advice fill_advise(struct bucket *b, uint64_t *limit)
 {
     const struct space *s = b->space;
-    if (!b->settings.format2) return FILL_USUAL;
     const struct packs_filling f = packs_filling(s->packs, &b->id);
     uint64_t age_ms = s->now_ms - b->oldest_ms, filled = f.filled_bytes - b->filling.committed_bytes;
     if (!s->options.flushes && !is_busy(b, &f, age_ms)) return FILL_USUAL;

@@ -1,4 +1,4 @@
-/* fill.h: how the new packs of a bucket of format 2 fill volumes (docs/explanation/buckets.md). */
+/* fill.h: how the new packs of a bucket fill volumes (docs/explanation/buckets.md). */
 #ifndef DSDN_SINKS_BUCKETS_FILL_H
 #define DSDN_SINKS_BUCKETS_FILL_H
 

@@ -37,7 +37,8 @@ uint64_t bucket_configuration_stamp(const struct bucket *b)
 bool bucket_began_in_format_1(const struct bucket *b)
 {
     const struct bucket_commit *head = &b->commit;
-    return !b->settings.format2 || (head->generation && (!head->settings.format2 || head->upgraded_ms));
+    if (!head->generation) return b->first && transaction_has_format_1(b->first);
+    return head->settings.format1 || head->upgraded_ms;
 }
 
 /* ---- transactions ---- */

@@ -249,8 +249,8 @@ static int change_snapshot(struct bucket *b, const char *name, enum bucket_kind 
     } else if (kind == BUCKET_DELETED) {
         return dsdn_fail(error, rc, "the bucket has no snapshot named %s", name);
     }
-    unsigned guest = b->settings.format2 ? TRANSACTION_AS_GUEST : 0; /* it changes nothing that the writer's clients see */
-    rc = bucket_write(b, &change, 1, guest | (kind == BUCKET_OBJECT ? BUCKET_SNAPSHOT : 0), serial, error);
+    /* It changes nothing that the writer's clients see. */
+    rc = bucket_write(b, &change, 1, TRANSACTION_AS_GUEST | (kind == BUCKET_OBJECT ? BUCKET_SNAPSHOT : 0), serial, error);
     if (!rc) lock_accept(b, NULL, &lock, 0);
     return rc;
 }

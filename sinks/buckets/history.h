@@ -56,7 +56,7 @@ int bucket_snapshot_name_check(const char *name, struct dsdn_error *error);
 /* A snapshot has all earlier writes to the bucket, and no later one of this space.  It exists once *serial has reached BUCKET_LOG.
  * EXISTS, and the errors of bucket_write. */
 int bucket_snapshot_create(struct bucket *bucket, const char *name, uint64_t *serial, struct dsdn_error *error);
-/* The same for one with a lock, which the log holds once *serial has reached BUCKET_SEALED.  The caller funds that.  Format 2. */
+/* The same for one with a lock, which the log holds once *serial has reached BUCKET_SEALED.  The caller funds that. */
 int bucket_snapshot_create_locked(struct bucket *bucket, const char *name, uint64_t until_ms, uint64_t *serial, struct dsdn_error *error);
 /* Of the head in the log.  NOT_FOUND. */
 int bucket_snapshot_find(struct bucket *bucket, const char *name, struct bucket_snapshot *snapshot, struct dsdn_error *error);

@@ -239,7 +239,6 @@ int lock_check_unlocked(struct bucket *b, struct dsdn_error *error)
 {
     static const uint8_t snapshots[] = {BUCKET_INTERNAL, BUCKET_SNAPSHOTS};
     struct sealing *s = &b->sealing;
-    if (!b->settings.format2) return DSDN_OK;
     if (!s->search || s->search_stamp != s->accepted + b->view) {
         if (!s->search && !(s->search = bucket_cursor_new(b))) return seal_fail_memory(error);
         s->search_stamp = s->accepted + b->view;

@@ -1,4 +1,4 @@
-/* map.h: the map of a bucket of format 2, which says where packs lie in volumes (docs/formats/bucket.md).
+/* map.h: the map of a bucket, which says where packs lie in volumes (docs/formats/bucket.md).
  *
  * The map is a list of runs, and is read through a cache of a fixed size.  The head's map serves all kept
  * commits.  A pack that it lacks is loose.  The head's record and the blocks of its map are always read from

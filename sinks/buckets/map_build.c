@@ -79,7 +79,7 @@ int map_build_need(struct bucket *b, uint64_t pack, struct dsdn_error *error)
     struct attempt *a = b->attempt;
     struct pack_place place = {0};
     if (pack_set_has(&a->needs, pack)) return DSDN_OK;
-    if (!b->settings.format2 || packs_place(b->space->packs, &b->id, pack) == PACKS_IN_SPOOL) {
+    if (packs_place(b->space->packs, &b->id, pack) == PACKS_IN_SPOOL) {
         if (packs_stored(b->space->packs, &b->id, pack, error) == DSDN_E_INCOMPLETE) return DSDN_E_INCOMPLETE;
     } else {
         int rc = bucket_locate(b, pack, &place, error);
@@ -292,7 +292,6 @@ int map_build_write(struct bucket *b, const struct run_sink *sink, bool *done, s
     for (int i = 0; !rc && i < STEP_ENTRIES; i++) rc = merge_one(b->attempt, error);
     if (rc != DSDN_E_NOT_FOUND || (rc = run_writer_finish(m->writer, &c->map[m->kept], error))) return rc;
     c->map_cnt = m->kept + (c->map[m->kept].entry_cnt != 0);
-    c->settings.format2 = true; /* a rollback may have undone the upgrade */
     *done = m->written = true;
     free_work(m);
     return DSDN_OK;

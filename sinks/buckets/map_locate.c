@@ -21,11 +21,6 @@ static struct bucket *head_of(struct bucket *b)
     return b->head ? b->head : b;
 }
 
-static bool has_volumes(struct bucket *b)
-{
-    return b->settings.format2 || head_of(b)->settings.format2;
-}
-
 /* The best place so far. */
 struct search {
     struct bucket *bucket;
@@ -122,18 +117,19 @@ bool bucket_pack_is_spooled(const struct bucket *b, uint64_t pack)
 int bucket_pack_stored(struct bucket *b, uint64_t pack, struct dsdn_error *error)
 {
     struct pack_place place;
-    if (!has_volumes(b) || bucket_pack_is_spooled(b, pack)) return packs_stored(b->space->packs, &b->id, pack, error);
+    if (bucket_pack_is_spooled(b, pack)) return packs_stored(b->space->packs, &b->id, pack, error);
     int rc = bucket_locate(b, pack, &place, error);
     if (rc && !space_log(b->space).live)
         return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the newest state of the log");
     return rc;
 }
 
-static int read_located(struct bucket *b, struct bucket_span span, uint32_t ahead, uint8_t *out,
-                        struct dsdn_error *error)
+int bucket_read(struct bucket *b, struct bucket_span span, uint32_t ahead, uint8_t *out,
+                struct dsdn_error *error)
 {
     struct packs *packs = b->space->packs;
     struct pack_place place;
+    if (!span.len) return DSDN_OK;
     if ((!ahead || bucket_pack_is_spooled(b, span.pack)) && packs_read_local(packs, &b->id, span, out)) return DSDN_OK;
     int rc = bucket_locate(b, span.pack, &place, error);
     if (!rc) return packs_read_at(packs, &b->id, &place, span, ahead, out, error);
@@ -142,22 +138,9 @@ static int read_located(struct bucket *b, struct bucket_span span, uint32_t ahea
     return packs_read_local(packs, &b->id, span, out) ? DSDN_OK : rc;
 }
 
-int bucket_read(struct bucket *b, struct bucket_span span, uint32_t ahead, uint8_t *out,
-                struct dsdn_error *error)
-{
-    if (!span.len) return DSDN_OK;
-    if (!has_volumes(b)) {
-        int rc = packs_read(b->space->packs, &b->id, span, ahead, out, error);
-        if ((rc != DSDN_E_INCOMPLETE && rc != DSDN_E_IO) || head_of(b)->pinned) return rc;
-        /* It may have been upgraded since. */
-        if (bucket_follow(head_of(b), NULL) != DSDN_E_AGAIN && !has_volumes(b)) return rc;
-    }
-    return read_located(b, span, ahead, out, error);
-}
-
 void bucket_prefetch(struct bucket *b, struct bucket_span span)
 {
     struct pack_place place = {0};
-    if (has_volumes(b) && (bucket_pack_is_spooled(b, span.pack) || bucket_locate(b, span.pack, &place, NULL))) return;
+    if (bucket_pack_is_spooled(b, span.pack) || bucket_locate(b, span.pack, &place, NULL)) return;
     packs_prefetch_at(b->space->packs, &b->id, &place, span);
 }

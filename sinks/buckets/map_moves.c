@@ -107,8 +107,6 @@ int map_write(struct bucket *b, const struct map_move *moves, uint32_t cnt, bool
 {
     int rc = write_begin_moves(b, error);
     if (rc) return rc;
-    if (!b->settings.format2)
-        return dsdn_fail(error, DSDN_E_USAGE, "volumes need format 2; run `dsdn bucket upgrade`");
     if (cnt > MAP_MOVES_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a transaction moves at most %d packs", MAP_MOVES_MAX);
     return add(b, rewrite ? MOVES_REWRITE : MOVES_PLAIN, (struct volume_code){0}, moves, cnt, serial, error);

@@ -83,7 +83,7 @@ int fill_send_needed(struct bucket *b, struct dsdn_error *error);
 
 /* What a commit that nobody waits for should do. */
 enum fill_advice {
-    FILL_USUAL, /* it is due when one of format 1 would be */
+    FILL_USUAL, /* no volume is worth waiting for */
     FILL_WAIT,
     FILL_COMMIT,
 };

@@ -1,4 +1,4 @@
-/* merge.h: puts chosen packs of a format 2 bucket into volumes, so that they can be locked.  AGAIN is as in
+/* merge.h: puts chosen packs of a bucket into volumes, so that they can be locked.  AGAIN is as in
  * space.h. */
 #ifndef DSDN_SINKS_BUCKETS_MERGE_H
 #define DSDN_SINKS_BUCKETS_MERGE_H

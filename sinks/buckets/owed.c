@@ -116,7 +116,7 @@ static int sort_leftovers(struct bucket *b, struct pack_set *wanted, struct pack
     for (size_t i = 0; !rc && i < b->leftovers.cnt; i++) {
         uint64_t id = b->leftovers.ids[i];
         bool declared = find_in_log(b, id, &row);
-        if (b->settings.format2 && (declared || search.found)) packs_keep_loose(b->space->packs, &b->id, id);
+        if (declared || search.found) packs_keep_loose(b->space->packs, &b->id, id);
         if (declared ? row.live < row.copies && (row.live || id == bucket_root_pack(b->root)) : search.found)
             rc = owed_add(b, id, 0, error);
         else if (!declared && !pack_set_has(wanted, id))
@@ -128,7 +128,7 @@ static int sort_leftovers(struct bucket *b, struct pack_set *wanted, struct pack
 int owed_sort_leftovers(struct bucket *b, struct dsdn_error *error)
 {
     struct pack_set wanted = {0}, undeclared = {0};
-    int rc = b->settings.format2 ? fill_resume(b, error) : DSDN_OK;
+    int rc = fill_resume(b, error);
     if (!rc) rc = sort_leftovers(b, &wanted, &undeclared, error);
     free(wanted.ids);
     free(undeclared.ids);

@@ -34,7 +34,7 @@ void spooled_choose_route(struct packs *p, struct spooled *s)
 {
     const struct bucket_remote *remote = p->options.remote;
     struct remote_pack row;
-    bool waits = p->waits && p->waits(p->waits_self, &s->pack->bucket);
+    bool waits = p->uses_volumes;
     if (waits && s->found)
         waits = !remote->pack(remote->self, &s->pack->bucket, s->pack->id, &row) || row.deleted;
     spooled_route(p, s, waits ? ROUTE_WAITING : ROUTE_LOOSE);
@@ -49,14 +49,13 @@ static void spooled_keep_loose(struct packs *p, struct spooled *s)
 
 void spooled_need(struct packs *p, struct spooled *s)
 {
-    if (!p->waits || !is_waiting(s)) return;
+    if (!p->uses_volumes || !is_waiting(s)) return;
     s->needed = s->shelf->has_needs = true;
 }
 
-void packs_wait_if(struct packs *p, bool (*waits)(void *self, const struct bucket_id *bucket), void *self)
+void packs_use_volumes(struct packs *p)
 {
-    p->waits = waits;
-    p->waits_self = self;
+    p->uses_volumes = true;
 }
 
 uint64_t packs_waiting_bytes(const struct packs *p, const struct bucket_id *bucket)

@@ -161,8 +161,7 @@ struct packs {
     atomic_bool broken;
     struct dsdn_error failure; /* constant once `broken` is set */
 
-    bool (*waits)(void *self, const struct bucket_id *bucket);
-    void *waits_self;
+    bool uses_volumes;
     TAILQ_HEAD(, spooled_volume) volumes; /* oldest first */
     uint64_t waiting_bytes, volume_work;
 

@@ -1,6 +1,6 @@
 /* packs_volumes.h: packs that are, or will be, in volumes.
  *
- * A sealed pack of format 2 first waits.  Once enough of a group wait, they begin a volume, which later ones
+ * A sealed pack first waits.  Once enough of a group wait, they begin a volume, which later ones
  * fill.  It is closed when it is full, or when somebody needs one of its packs to be stored.  The caller then
  * records its places, and it is declared once that record is durable.  Its packs share its state. */
 #ifndef DSDN_SINKS_BUCKETS_PACKS_VOLUMES_H
@@ -22,9 +22,8 @@ bool packs_read_local(struct packs *packs, const struct bucket_id *bucket, struc
 
 /* ---- waiting packs ---- */
 
-/* `waits` tells whether a bucket's sealed packs wait.  Without this call none do. */
-void packs_wait_if(struct packs *packs, bool (*waits)(void *self, const struct bucket_id *bucket),
-                   void *self);
+/* After this call, sealed packs wait.  Otherwise each is sent loose at once. */
+void packs_use_volumes(struct packs *packs);
 /* Of sealed packs that wait or fill a volume.  bucket NULL: of all. */
 uint64_t packs_waiting_bytes(const struct packs *packs, const struct bucket_id *bucket);
 /* True if the pack is open, waits, or fills a volume. */

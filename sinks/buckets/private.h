@@ -7,10 +7,14 @@
  *     upkeep_private.h and versions_private.h list the files of upkeep and of versions
  *
  * A transaction is unpublished, then published, and is freed once that is settled.  A rollback makes it unpublished again.  Which it is
- * follows from the head alone: each commit says how far it has the transactions of each origin. */
+ * follows from the head alone: each commit says how far it has the transactions of each origin.
+ *
+ * Commits and transactions of format 1 are only read.  A bucket is converted by its next commit, whatever that holds: the commit has format 2,
+ * and names the same runs and packs.  One move of the head does it all, so a kill leaves either format, and after a rollback it is done again. */
 #ifndef DSDN_SINKS_BUCKETS_PRIVATE_H
 #define DSDN_SINKS_BUCKETS_PRIVATE_H
 
+#include "roles/protocol.h"
 #include "sinks/buckets/journal.h"
 #include "sinks/buckets/pending.h"
 #include "sinks/buckets/upkeep.h"
@@ -257,6 +261,8 @@ int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_c
 
 /* ---- write.c ---- */
 
+/* USAGE: the network is outdated, and takes no writes.  AGAIN: that is so in a state which is not the newest. */
+int space_check_protocol(const struct space *s, struct dsdn_error *error);
 /* The two halves of a write: its checks, after which the next serial is its own, and its transaction.  roles may be NULL. */
 int write_begin(struct bucket *b, bool adds, unsigned flags, struct dsdn_error *error);
 int write_changes(struct bucket *b, const struct bucket_change *changes, const uint8_t *roles, uint32_t cnt, unsigned flags, uint64_t *serial,
@@ -264,10 +270,12 @@ int write_changes(struct bucket *b, const struct bucket_change *changes, const u
 /* Likewise for a change of the map. */
 int write_begin_moves(struct bucket *b, struct dsdn_error *error);
 int write_moves(struct bucket *b, struct dsdn_view moves, uint64_t *serial, struct dsdn_error *error);
-/* Lifecycle rules count by the log's time, so in format 2 a slow clock does not make an entry older. */
+/* Lifecycle rules count by the log's time, so a slow clock does not make an entry older. */
 uint64_t write_time(const struct bucket *b);
 /* LOCKED: the bucket names another writer. */
 int bucket_check_writer(const struct bucket *b, struct dsdn_error *error);
+/* bucket_convert sees to it that a commit follows, for a bucket of format 1 that nobody writes to. */
+int bucket_convert(struct bucket *b, struct dsdn_error *error);
 /* bucket_drop_history deletes a deleted bucket again, without its history. */
 int bucket_drop_history(struct bucket *b, struct dsdn_error *error);
 

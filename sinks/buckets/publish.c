@@ -43,6 +43,7 @@ static int advance(struct bucket *b, const struct remote_log *log, bool crowded,
     if (b->leftovers.cnt && (rc = owed_sort_leftovers(b, error))) return rc;
     bucket_check_settled(b);
     bucket_forget(b, log->settled);
+    if (dsdn_protocol_is_outdated(log->protocol)) return b->unpublished ? space_check_protocol(b->space, error) : DSDN_OK;
     if ((rc = fill_step(b, error))) return rc;
     uint64_t limit = UINT64_MAX;
     if (!b->attempt && b->unpublished && is_due(b, crowded, &limit) && (rc = attempt_begin(b, limit, error))) return rc;

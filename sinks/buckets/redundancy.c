@@ -10,11 +10,9 @@ enum { WIDE_OPERATORS = 20 };
 struct bucket_erasure bucket_backup_code(const struct bucket_remote *remote, unsigned known_operators)
 {
     const struct bucket_erasure code = {.data = 6, .parity = 10};
-    struct remote_log log;
-    remote->log(remote->self, &log);
     bool is_wide = known_operators >= WIDE_OPERATORS &&
                    remote->operators(remote->self) >= bucket_erasure_operators(code);
-    return log.has_locks && is_wide ? code : (struct bucket_erasure){0};
+    return is_wide ? code : (struct bucket_erasure){0};
 }
 
 static struct durability at_best(const struct bucket_settings *settings)

@@ -9,7 +9,7 @@
 struct remote_log {
     bool live;         /* the state is the newest one, so a transaction may be signed on it */
     bool fallback;     /* the newest batch is not on the primary DA layer yet */
-    bool has_locks;    /* the network runs protocol 6.0.0 or later, so new buckets have format 2 */
+    uint64_t protocol; /* the version that the network runs */
     uint64_t stamp;    /* changes whenever any answer may have changed */
     uint64_t sequence; /* of the newest batch */
     uint64_t settled;  /* of the newest batch that cannot be rolled back */
@@ -187,7 +187,8 @@ struct bucket_remote {
     void (*cancel_check)(void *self, struct remote_check *check);
 
     /* submit signs one transaction with the nonce that follows the current state's, so it takes effect on exactly that state of our
-     * buckets or not at all.  It pays the rent that the changes need in the same transaction.  INCOMPLETE: the balance is too low. */
+     * buckets or not at all.  It pays the rent that the changes need in the same transaction.  INCOMPLETE: the balance is too low.
+     * USAGE: the network is outdated (roles/protocol.h). */
     int (*submit)(void *self, const struct remote_change *changes, uint32_t cnt, struct dsdn_error *error);
     /* AGAIN, with what it waits for, until the last transaction is in the state or can no longer get there.  Then 0, also if another
      * writer had the nonce, or why it was refused or rejected.  Nothing is submitted meanwhile. */
@@ -200,7 +201,7 @@ struct bucket_remote {
     uint64_t (*lock_volume_price)(void *self, const struct bucket_id *bucket, uint64_t volume, uint64_t until_ms);
     /* reserve sets the price of the locks that have been accepted and not yet paid.  Other payments leave it alone. */
     void (*reserve)(void *self, uint64_t units);
-    /* INCOMPLETE: the balance would not pay for that and for so much more.  USAGE: the network has no locks. */
+    /* INCOMPLETE: the balance would not pay for that and for so much more. */
     int (*afford_lock)(void *self, uint64_t units, struct dsdn_error *error);
     /* Rent for a pack of this size and the fees for writing one, in base units. */
     void (*prices)(void *self, uint32_t size, uint8_t copies, uint64_t *rent_per_day, uint64_t *fees);

@@ -72,7 +72,7 @@ static uint64_t chunks_written(const struct bucket *b)
 
 static uint64_t budget_of(struct bucket *b, bool of_command)
 {
-    uint64_t unit = b->settings.format2 ? bucket_volume_policy(b)->min : VOLUME_MIN;
+    uint64_t unit = bucket_volume_policy(b)->min;
     return of_command ? COMMAND_BUDGET * unit + COMMAND_SHARE * stored_bytes(b) : GATEWAY_BUDGET * unit;
 }
 
@@ -161,7 +161,7 @@ static void begin_due_round(struct space *s)
     struct rounds *r = &s->rounds;
     struct bucket *due = NULL;
     bool first = !r->started;
-    if (!s->options.upkeep_every_ms || r->asked || s->now_ms < r->look_ms || !space_log(s).live) return;
+    if (!s->options.upkeep_every_ms || r->asked || s->now_ms < r->look_ms || !space_log(s).live || space_check_protocol(s, NULL)) return;
     r->started = true;
     const uint64_t pause_ms = s->options.upkeep_every_ms / LOOK_SHARE, last_look_ms = r->look_ms ? r->look_ms - pause_ms : s->now_ms;
     r->look_ms = s->now_ms + pause_ms;
@@ -176,7 +176,7 @@ static bool is_merge_due(const struct bucket *b, const struct remote_log *log)
 {
     const struct merging *m = &b->merging;
     struct remote_volume newest;
-    if (!b->ours || !b->known || !b->commit.settings.format2 || b->space->now_ms < m->rest_ms || bucket_check_writer(b, NULL)) return false;
+    if (!b->ours || !b->known || !b->commit.generation || b->space->now_ms < m->rest_ms || bucket_check_writer(b, NULL)) return false;
     if (stored_bytes(b) && chunks_written(b) >= m->written + MAX(m->wanting, WANTING_MIN)) return true;
     if (!m->pending) return false;
     return log->settled >= m->seen_in || (m->newest && !(merge_find_volume(b, m->newest, &newest) && volume_has_enough(&newest)));
@@ -186,7 +186,7 @@ static void begin_due_merge(struct space *s)
 {
     struct rounds *r = &s->rounds;
     struct bucket *due = NULL;
-    if (!s->options.upkeep_every_ms || r->asked || s->now_ms < r->merge_look_ms) return;
+    if (!s->options.upkeep_every_ms || r->asked || s->now_ms < r->merge_look_ms || space_check_protocol(s, NULL)) return;
     const struct remote_log log = space_log(s);
     r->merge_look_ms = s->now_ms + MERGE_LOOK_MS;
     for (struct bucket *b = s->buckets; b && !remote_has_outage(&log); b = b->next)
@@ -222,7 +222,7 @@ static bool is_for_commands(const struct bucket *b, enum upkeep_mode mode)
     if (!b->ours || !c->generation || memcmp(b->settings.writer.id, nobody.id, sizeof nobody.id) != 0) return false;
     if (bucket_is_set_aside(b)) return false;
     if (mode != UPKEEP_MERGE) return true;
-    if (!c->settings.format2 || !stored_bytes(b) || survey_entry_cnt(c->map, c->map_cnt) > COMMAND_MAP_MAX) return false;
+    if (!stored_bytes(b) || survey_entry_cnt(c->map, c->map_cnt) > COMMAND_MAP_MAX) return false;
     return c->generation >= COMMAND_COMMITS && c->generation % COMMAND_COMMITS < b->space->commits;
 }
 
@@ -261,6 +261,7 @@ int space_upkeep(struct space *s, const char *name, enum upkeep_mode mode, struc
     int rc = name ? bucket_name_check(name, error) : DSDN_OK;
     if (rc) return rc;
     if (!space_writes(s)) return dsdn_fail(error, DSDN_E_LOCKED, "the buckets are only open for reading");
+    if ((rc = space_check_protocol(s, error))) return rc;
     if (!name && mode != UPKEEP_MERGE) mode = UPKEEP_COMPACT;
     if (r->asked && (r->mode != mode || strcmp(r->name, name ? name : "") != 0)) {
         if (r->current) return dsdn_fail(error, DSDN_E_LOCKED, "bucket %s is being compacted or purged", r->current->bucket->settings.name);

@@ -39,7 +39,7 @@ bool seal_is_named_writer(const struct bucket *b)
 /* A writer that was taken over leaves its locks to the new one. */
 static bool may_seal(const struct bucket *b)
 {
-    return b->ours && b->settings.format2 && !b->settings.deleted && !bucket_check_writer(b, NULL);
+    return b->ours && !b->settings.deleted && !bucket_check_writer(b, NULL);
 }
 
 /* The newest that another process has made, which may have left its locks unsealed. */
@@ -172,7 +172,7 @@ static bool needs_step(const struct bucket *b)
 {
     const struct sealer *z = b->sealing.sealer;
     if (z && (z->asked || z->round)) return true;
-    if (!b->space->options.seals || !b->ours || !b->settings.format2) return false;
+    if (!b->space->options.seals || !b->ours) return false;
     if (b->sealing.due_ms || (z && (z->failures || z->counting || z->made.pack))) return true;
     return seal_is_named_writer(b) &&
            (!z || z->nonce != space_log(b->space).nonce || b->settings.features.lock.enabled);
@@ -180,8 +180,7 @@ static bool needs_step(const struct bucket *b)
 
 void seal_step(struct space *s)
 {
-    const struct remote_log log = space_log(s);
-    if (!log.live || !log.has_locks) return;
+    if (!space_log(s).live) return;
     if (s->options.seals && s->now_ms >= s->seal_list_ms) (void)list_buckets(s);
     for (struct bucket *b = s->buckets; b; b = b->next)
         if (needs_step(b)) step_bucket(b);
@@ -249,7 +248,7 @@ static int check_all(struct space *s, uint64_t serial, bool only_written, struct
 
 int seal_reached(struct space *s, struct bucket *bucket, uint64_t serial, struct dsdn_error *error)
 {
-    if (!space_writes(s) || !space_log(s).has_locks) return DSDN_OK;
+    if (!space_writes(s)) return DSDN_OK;
     if (bucket) return check_sealed(bucket, serial, error);
     if (s->seal_list_ms != UINT64_MAX && list_buckets(s) == DSDN_E_AGAIN)
         return dsdn_fail(error, DSDN_E_AGAIN, "reading the list of buckets");
@@ -258,7 +257,7 @@ int seal_reached(struct space *s, struct bucket *bucket, uint64_t serial, struct
 
 int seal_written(struct space *s, uint64_t serial, struct dsdn_error *error)
 {
-    return space_writes(s) && space_log(s).has_locks ? check_all(s, serial, true, error) : DSDN_OK;
+    return space_writes(s) ? check_all(s, serial, true, error) : DSDN_OK;
 }
 
 void seal_status(const struct space *s, struct seal_status *status)

@@ -67,7 +67,7 @@ struct seal_draft *draft_new(struct bucket *b, const struct bucket_commit *commi
         .bucket = b, .first_pack = first_pack, .commit = *commit, .work = calloc(1, sizeof *d->work)};
     if (!d->work) return free(d), NULL;
     d->commit.map_cnt = d->commit.progress_cnt = d->commit.settings.reader_cnt = 0;
-    d->commit.settings.format2 = true;
+    d->commit.settings.format1 = false;
     d->work->copies = bucket_copies(&b->settings);
     return d;
 }
@@ -400,8 +400,8 @@ int draft_step(struct seal_draft *d, struct dsdn_error *error)
                                                                               declare, store,     lock};
     struct seal_work *w = d->work;
     if (d->record.until_ms <= lock_now(d->bucket)) return DSDN_OK;
-    int rc;
-    while (!(rc = stages[w->stage](d, error)) && w->stage != STAGE_LOCK) {
+    int rc = space_check_protocol(d->bucket->space, error);
+    while (!rc && !(rc = stages[w->stage](d, error)) && w->stage != STAGE_LOCK) {
         w->stage++;
         w->at = 0;
         note_progress(d);

@@ -64,7 +64,7 @@ void seal_reserve(const struct space *s)
 void seal_expect(struct bucket *b, uint64_t bytes, uint64_t files)
 {
     struct version_lock lock = {0};
-    struct sealer *z = b->settings.format2 ? sealer_of(b) : NULL;
+    struct sealer *z = sealer_of(b);
     if (!z) return;
     z->written = true;
     if ((!bytes && !files) || !lock_apply_default(b, &lock) || lock.mode != BUCKET_LOCK_COMPLIANCE) return;

@@ -247,8 +247,7 @@ int seal_explain_missing(struct space *s, const char *name, struct dsdn_error *e
     struct seal_rows rows = {0};
     struct bucket_id id;
     bucket_id_of(s->options.key, name, &id);
-    bool is_sealed =
-        space_log(s).has_locks && !seal_rows_list(s->options.remote, &id, &rows, NULL) && rows.cnt;
+    bool is_sealed = !seal_rows_list(s->options.remote, &id, &rows, NULL) && rows.cnt;
     free(rows.items);
     if (!is_sealed) return DSDN_OK;
     return dsdn_fail(

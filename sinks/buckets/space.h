@@ -37,7 +37,7 @@ struct space_options {
     bool public_network;                /* it is not a development network */
     struct bucket_writer writer;        /* who we are: a bucket that names another writer is not written to */
     bool claims;                        /* a bucket that is written to and names no writer gets our name */
-    bool flushes;                       /* the caller asks for BUCKET_LOG when it is done, so commits of format 2 wait for full volumes */
+    bool flushes;                       /* the caller asks for BUCKET_LOG when it is done, so commits wait for full volumes */
     uint64_t spool_max;                 /* bytes; 0: 12 GiB, or less on a small disk */
     uint64_t cache_max;                 /* bytes on disk; 0: 1 GiB */
     size_t memory_max;                  /* bytes for cached leaves and blocks; 0: 64 MiB */
@@ -73,15 +73,14 @@ int space_visit(struct space *space, const struct bucket_id *id, const uint8_t *
 /* space_list calls `each`, which must not change anything, for our buckets in the order of their names.  After AGAIN it has not been
  * called.  INCOMPLETE: it has been called for all but some whose commit cannot be read. */
 int space_list(struct space *space, void (*each)(void *self, struct bucket *bucket), void *self, struct dsdn_error *error);
-/* space_create reads name, enc, copies, keep_ms and features.  The bucket has format 2 if the network allows that.
+/* space_create reads name, enc, copies, keep_ms and features.
  * EXISTS; USAGE; and the errors of bucket_write.  bucket may be NULL.
  * While a deleted bucket of this name has a history, the new one continues it, and gets at least its keep_ms. */
 int space_create(struct space *space, const struct bucket_settings *settings, struct bucket **bucket, uint64_t *serial,
                  struct dsdn_error *error);
 
-/* These fail as space_create and bucket_configure would because of the features, so that nothing is paid in vain.  The first sets
- * settings->format2. */
-int space_check_features(const struct space *space, struct bucket_settings *settings, struct dsdn_error *error);
+/* These fail as space_create and bucket_configure would because of the features, so that nothing is paid in vain. */
+int space_check_features(const struct space *space, const struct bucket_settings *settings, struct dsdn_error *error);
 int bucket_check_features(const struct bucket *bucket, unsigned which, const struct bucket_features *features, struct dsdn_error *error);
 
 /* space_give_up gives a bucket whose commit cannot be read as an empty one, so that it can be deleted. */
@@ -99,8 +98,7 @@ enum bucket_setting {
     BUCKET_SET_WRITER = 16,     /* alone, it is allowed to anyone: a takeover */
     BUCKET_ADD_READERS = 32,    /* those of settings->readers */
     BUCKET_REMOVE_READERS = 64, /* likewise */
-    BUCKET_SET_FORMAT2 = 128,   /* the upgrade; the following need it, and read settings->features */
-    BUCKET_SET_ERASURE = 1024,
+    BUCKET_SET_ERASURE = 1024,  /* this and the following read settings->features */
     BUCKET_SET_VOLUME_SIZE = 2048,
     BUCKET_SET_VERSIONING = 4096, /* on or suspended */
     BUCKET_SET_LOCK = 8192,       /* it turns versioning on */
@@ -146,6 +144,7 @@ enum bucket_flag {
 /* bucket_write makes all changes, to different keys, as one transaction.  *serial (which may be NULL) is for space_reached.
  * AGAIN: the spool is full.  LOCKED: the bucket has another writer, or is only open for reading.  INCOMPLETE: the rent cannot be paid;
  * deletions are still accepted.  NOT_FOUND: the bucket has been deleted, or replaced by a public one.  IO, NO_SPACE: the spool's disk has failed.
+ * USAGE: the network is outdated (roles/protocol.h).
  *
  * If another process changes a key before ours is published, theirs stays.  Our change then loses, or the whole transaction if the change
  * is conditional. */
@@ -162,7 +161,7 @@ enum bucket_level {
 };
 /* space_reached: 0 once this transaction and all before it are that durable; serial 0 is, from the start.  With a bucket, only its own
  * transactions count.  AGAIN, with what it waits for.  EXISTS: a condition of this one has failed in the log.  INCOMPLETE: the balance
- * is too low, and the transaction stays in the spool.  IO, NO_SPACE. */
+ * is too low, and the transaction stays in the spool.  USAGE: it stays there until the network has upgraded.  IO, NO_SPACE. */
 int space_reached(struct space *space, struct bucket *bucket, uint64_t serial, enum bucket_level level, struct dsdn_error *error);
 /* The serial of the latest transaction. */
 uint64_t space_serial(const struct space *space);

@@ -140,7 +140,7 @@ static uint64_t count_slices(const struct bucket_survey *v)
 {
     const struct space_options *o = &v->bucket->space->options;
     uint64_t packs = survey_entry_cnt(v->head.map, v->head.map_cnt), entries = survey_entry_cnt(v->head.runs, v->head.run_cnt);
-    if (!v->scope.sliced || v->scope.shallow || !v->head.settings.format2) return 1;
+    if (!v->scope.sliced || v->scope.shallow) return 1;
     if (v->head.upgraded_ms) o->remote->packs(o->remote->self, &v->bucket->id, count_pack, &packs);
     return 1 + MAX(packs * PACK_MEMORY, entries * ENTRY_MEMORY) / o->memory_max;
 }
@@ -150,11 +150,9 @@ void stock_begin(struct bucket_survey *v)
     struct bucket *b = v->bucket;
     const struct bucket_remote *remote = b->space->options.remote;
     v->slices = v->scope.slices ? v->scope.slices : count_slices(v);
-    if (v->head.settings.format2 && space_writes(b->space)) v->policy = merge_policy(b);
+    if (space_writes(b->space)) v->policy = merge_policy(b);
     remote->packs(remote->self, &b->id, add_pack, v);
-    if (v->head.settings.format2 || v->log.has_locks) remote->volumes(remote->self, &b->id, add_volume, v);
-    v->format2 = v->head.settings.format2 || v->volume_cnt;
-    v->stocked = !v->format2;
+    remote->volumes(remote->self, &b->id, add_volume, v);
     sort_tables(v);
 }
 

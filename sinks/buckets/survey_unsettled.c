@@ -1,4 +1,4 @@
-/* survey_unsettled.c: marks what a bucket of format 2 would need after any rollback.
+/* survey_unsettled.c: marks what a bucket would need after any rollback.
  *
  * It follows the commits back from the head to the newest one that is settled.  All of that is in the log, so a writer that
  * never runs until settlement can still delete what an earlier run has replaced. */

@@ -10,7 +10,7 @@ enum {
     HEADER_LEN = 1 + 32 + 4 * 8 + 2 + 2 + 4 + 4,
     CHANGE_LEN = 1 + 8 + 8 + 2 + 4,
     BASICS_LEN = 3,
-    FORMAT2 = 0x80, /* added to the number of copies: the features follow the name */
+    FORMAT2 = 0x80, /* added to the number of copies: the features follow the name.  Only stored records lack it */
     DETAILS_LEN = 8 + 8 + sizeof(struct bucket_writer) + 1,
     CHANGE_MEMORY = 64, /* its node in the ordered map */
 };
@@ -19,20 +19,18 @@ enum {
 
 static size_t settings_len(const struct bucket_settings *s, unsigned which)
 {
-    return BASICS_LEN + strlen(s->name) + (s->format2 ? BUCKET_FEATURES_LEN : 0) + (which ? DETAILS_LEN + 32 * s->reader_cnt : 0);
+    return BASICS_LEN + strlen(s->name) + BUCKET_FEATURES_LEN + (which ? DETAILS_LEN + 32 * s->reader_cnt : 0);
 }
 
 static uint8_t *write_settings(uint8_t *p, const struct bucket_settings *s, unsigned which)
 {
     size_t name_len = strlen(s->name);
     *p++ = s->enc;
-    *p++ = s->copies < FORMAT2 ? s->copies | (s->format2 ? FORMAT2 : 0) : 0;
+    *p++ = s->copies < FORMAT2 ? s->copies | FORMAT2 : 0;
     *p++ = (uint8_t)name_len;
     p = mempcpy(p, s->name, name_len);
-    if (s->format2) {
-        bucket_features_encode(&s->features, p);
-        p += BUCKET_FEATURES_LEN;
-    }
+    bucket_features_encode(&s->features, p);
+    p += BUCKET_FEATURES_LEN;
     if (!which) return p;
     dsdn_store64(p, s->created_ms);
     dsdn_store64(p + 8, s->keep_ms);
@@ -55,14 +53,18 @@ static bool settings_valid(struct dsdn_view v, unsigned which)
     return v.len >= len && v.bytes[len - 1] <= BUCKET_READERS_MAX && !v.bytes[len - 2] && v.len == len + 32 * (size_t)v.bytes[len - 1];
 }
 
+bool transaction_has_format_1(const struct transaction *t)
+{
+    return !(t->settings.bytes[1] & FORMAT2);
+}
+
 static void read_settings(const struct transaction *t, struct bucket_settings *s)
 {
     const uint8_t *p = t->settings.bytes;
     *s = (struct bucket_settings){.enc = p[0], .copies = p[1] % FORMAT2, .created_ms = t->header.time_ms, .keep_ms = BUCKET_KEEP_DEVELOPMENT_MS};
     memcpy(s->name, p + BASICS_LEN, p[2]);
-    s->format2 = p[1] & FORMAT2;
     p += BASICS_LEN + p[2];
-    if (s->format2) {
+    if (!transaction_has_format_1(t)) {
         (void)bucket_features_decode(p, &s->features);
         p += BUCKET_FEATURES_LEN;
     }
@@ -99,13 +101,11 @@ bool transaction_apply(const struct transaction *t, struct bucket_settings *s)
     unsigned which = t->header.which;
     bool agrees = (t->settings.bytes[0] == DSDN_FILE_PLAIN) == (s->enc == DSDN_FILE_PLAIN);
     if (!s->deleted && !agrees && !(which & BUCKET_SET_DELETED)) return false;
-    s->format2 |= (t->settings.bytes[1] & FORMAT2) != 0; /* its packs may be in volumes */
     if (!s->deleted && !which) return true;
 
     struct bucket_settings given;
     read_settings(t, &given);
     if (s->deleted || which & BUCKET_SET_DELETED) {
-        given.format2 = s->format2;
         *s = given;
         s->deleted = which & BUCKET_SET_DELETED;
         s->writer = nobody;

@@ -94,5 +94,7 @@ int transaction_read(struct dsdn_view record, struct transaction **transaction, 
 bool transaction_apply(const struct transaction *transaction, struct bucket_settings *settings);
 /* transaction_set_features changes those that `which` names.  The result is valid even if another writer has changed the others. */
 void transaction_set_features(unsigned which, const struct bucket_features *given, struct bucket_features *features);
+/* An earlier release recorded it for a bucket of format 1. */
+bool transaction_has_format_1(const struct transaction *t);
 
 #endif

@@ -5,7 +5,7 @@
  *     purge     drain, survey, rewrite;  drain, survey, join;  drain, survey, settle, check, delete, unmap, remove
  *     sweep                              drain, survey, join;  drain, survey, settle, check, delete, unmap, remove
  *
- * Only format 2 has check, unmap and join.  If it has joined something, a further pass follows.
+ * If it has joined something, a further pass follows.  A bucket of format 1 is converted before the survey.
  *
  * A pack is deleted only if no commit needs it that is kept now or after any rollback, and nothing has named it since.  The transaction is
  * signed on a state whose head has been checked, so it cannot pass a commit that names the pack again. */
@@ -128,7 +128,7 @@ static int begin_survey(struct upkeep *u, struct dsdn_error *error)
     forget_deleted_volumes(u->survey);
     u->slices = u->survey->slices;
     u->survey->lenient = purges && !u->rewritten;
-    u->survey->budget = u->by_name || purges || !u->survey->format2 ? NULL : &u->budget;
+    u->survey->budget = u->by_name || purges ? NULL : &u->budget;
     u->serial = b->space->serial;
     u->report.replaced_bytes = u->report.locked_bytes = 0;
     if (!scope.shallow) u->report.spared_packs = u->report.spared_bytes = u->report.snapshot_bytes = 0;
@@ -146,8 +146,17 @@ static bool note_named(struct upkeep *u)
     return true;
 }
 
+static int convert(struct upkeep *u, struct dsdn_error *error)
+{
+    int rc = bucket_convert(u->bucket, error);
+    if (!rc) begin_drain(u);
+    return rc;
+}
+
+/* A deleted bucket is not converted: all that is left to do is to delete its packs. */
 static int survey(struct upkeep *u, struct dsdn_error *error)
 {
+    if (!u->survey && u->bucket->commit.settings.format1 && !u->bucket->settings.deleted) return convert(u, error);
     int rc = u->survey ? DSDN_OK : begin_survey(u, error);
     if (rc || (rc = stock_step(u->survey, error))) return rc;
     if (u->pass < PASSES_MAX && (rc = merge_undo_step(u->survey, &u->moved_back, error))) return rc;
@@ -220,7 +229,7 @@ static int await_settled(struct upkeep *u, struct dsdn_error *error)
 static bool waits_for_settlement(const struct upkeep *u)
 {
     const struct bucket_survey *v = u->survey;
-    if (!v->format2 || u->mode == UPKEEP_PURGE) return !u->covered;
+    if (u->mode == UPKEEP_PURGE) return !u->covered;
     if (u->by_name && v->log.time_ms - v->settled_ms <= QUICK_SETTLEMENT_MS) return true;
     return u->has_dead && !u->covered && !u->hurried;
 }
@@ -230,12 +239,12 @@ static int settle(struct upkeep *u, struct dsdn_error *error)
     struct bucket_survey *v = u->survey;
     int rc = u->has_doomed ? DSDN_OK : deletion_choose(u, error);
     bool waits = u->has_doomed && waits_for_settlement(u), goes_ahead = u->has_doomed && !waits;
-    if (!rc && goes_ahead && v->format2) rc = survey_spare_unsettled(v, u->has_dead && !u->covered, error);
+    if (!rc && goes_ahead) rc = survey_spare_unsettled(v, u->has_dead && !u->covered, error);
     if (!rc && u->has_doomed) rc = follow(u, error);
     if (!rc && waits) rc = await_settled(u, error);
     if (rc) return rc;
     for (const struct transaction *t = u->bucket->first; t && goes_ahead; t = t->next) upkeep_note_write(u, u->bucket, t);
-    u->phase = v->format2 ? UPKEEP_CHECK : UPKEEP_DELETE;
+    u->phase = UPKEEP_CHECK;
     survey_mark_busy(v);
     return DSDN_OK;
 }
@@ -245,12 +254,6 @@ static int check(struct upkeep *u, struct dsdn_error *error)
     int rc = deletion_check(u, error);
     if (!rc) u->phase = UPKEEP_DELETE;
     return rc;
-}
-
-static void end_deletion(struct upkeep *u)
-{
-    u->next = u->next_volume = 0;
-    u->phase = u->mode == UPKEEP_PURGE ? UPKEEP_REMOVE : u->survey->format2 ? UPKEEP_JOIN : UPKEEP_REWRITE;
 }
 
 static int delete_chunks(struct upkeep *u, struct dsdn_error *error)
@@ -266,16 +269,18 @@ static int delete_chunks(struct upkeep *u, struct dsdn_error *error)
     if (!u->survey->scope.shallow) packs_discard_deleted(s->packs, &u->bucket->id);
     note_head(u->bucket, &log);
     u->deleted_in = log.sequence;
-    end_deletion(u);
-    if (u->survey->format2) u->phase = UPKEEP_UNMAP;
+    u->next = u->next_volume = 0;
+    u->phase = UPKEEP_UNMAP;
     return DSDN_OK;
 }
 
 static int unmap(struct upkeep *u, struct dsdn_error *error)
 {
     int rc = deletion_unmap(u, error);
-    if (!rc) end_deletion(u);
-    return rc;
+    if (rc) return rc;
+    u->next = u->next_volume = 0;
+    u->phase = u->mode == UPKEEP_PURGE ? UPKEEP_REMOVE : UPKEEP_JOIN;
+    return DSDN_OK;
 }
 
 static int await_removal(struct upkeep *u, struct dsdn_error *error)
@@ -306,7 +311,7 @@ static void note_merged(struct upkeep *u)
 
 static int plan_joins(struct upkeep *u, struct dsdn_error *error)
 {
-    if (!u->survey->head.settings.format2 || u->bucket->settings.deleted || u->has_damage || u->pass >= PASSES_MAX) return DSDN_OK;
+    if (u->bucket->settings.deleted || u->has_damage || u->pass >= PASSES_MAX) return DSDN_OK;
     int rc = u->mode == UPKEEP_PURGE ? survey_find_strays(u->survey, error) : DSDN_OK;
     return rc ? rc : merge_plan(u, error);
 }
@@ -413,7 +418,7 @@ int upkeep_advance(struct upkeep *u, struct dsdn_error *error)
     int rc = bucket_follow(u->bucket, error);
     if (!rc) rc = bucket_check_writer(u->bucket, error);
     if (!rc) rc = steps[u->phase](u, error);
-    if (rc == DSDN_E_INCOMPLETE && u->bucket->settings.format2) u->report.planned_bytes = planned_bytes(u);
+    if (rc == DSDN_E_INCOMPLETE) u->report.planned_bytes = planned_bytes(u);
     if (!rc && u->phase == UPKEEP_DONE && u->failure.code) return dsdn_fail(error, u->failure.code, "%s", u->failure.message);
     return rc || u->phase == UPKEEP_DONE ? rc : space_yield(u->bucket->space, "checking the bucket", error);
 }

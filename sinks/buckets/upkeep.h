@@ -66,7 +66,7 @@ struct upkeep_report {
  * balance is too low; the errors of a survey.  With name NULL it compacts each bucket that names no writer, leaves out what would
  * have to wait for settlement, and adds up the reports; or, with UPKEEP_MERGE, merges in those of them that space_wants_merge means. */
 int space_upkeep(struct space *space, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error);
-/* True after about every eighth commit of this run to a bucket of format 2 that names no writer. */
+/* True after about every eighth commit of this run to a bucket that names no writer. */
 bool space_wants_merge(const struct space *space);
 /* What a round has written stays in the spool. */
 void space_upkeep_cancel(struct space *space);

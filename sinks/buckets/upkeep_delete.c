@@ -176,7 +176,7 @@ static void list_containers(struct upkeep *u)
 {
     const struct bucket_remote *remote = u->bucket->space->options.remote;
     uint64_t stamp = space_log(u->bucket->space).stamp;
-    if (!u->survey->format2 || u->survey->scope.shallow || u->containers_stamp == stamp) return;
+    if (u->survey->scope.shallow || u->containers_stamp == stamp) return;
     u->containers.cnt = 0;
     u->containers_stamp = stamp;
     remote->empty_containers(remote->self, &u->bucket->id, add_container, u);

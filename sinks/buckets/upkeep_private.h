@@ -99,7 +99,6 @@ struct bucket_survey {
     struct surveyed_pack *packs; /* all that the log had then, by id */
     size_t pack_cnt, pack_cap, sorted_cnt;
 
-    bool format2;
     bool stocked; /* the map has been read */
     bool has_locks;
     struct volume_policy policy;

@@ -24,12 +24,20 @@ static bool has_writer(const struct bucket *b)
     return memcmp(b->settings.writer.id, none, sizeof none) != 0;
 }
 
+int space_check_protocol(const struct space *s, struct dsdn_error *error)
+{
+    const struct remote_log log = space_log(s);
+    if (!log.live && dsdn_protocol_is_outdated(log.protocol)) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the newest state of the log");
+    return dsdn_protocol_require_full(log.protocol, error);
+}
+
 static int check_spool(struct bucket *b, struct dsdn_error *error)
 {
     struct space *s = b->space;
     if (!b->ours || !space_writes(s)) return dsdn_fail(error, DSDN_E_LOCKED, "the bucket is only open for reading");
     if (s->journal.failure.code) return pass_on(&s->journal.failure, error);
-    int rc = bucket_follow(b, error);
+    int rc = space_check_protocol(s, error);
+    if (!rc) rc = bucket_follow(b, error);
     if (rc || s->pending_memory < SPACE_PENDING_MAX) return rc;
     s->starved = true;
     return dsdn_fail(error, DSDN_E_AGAIN, "the spool is full: too many writes are waiting for the log");
@@ -71,7 +79,7 @@ int bucket_writable(struct bucket *b, uint64_t bytes, struct dsdn_error *error)
 uint64_t write_time(const struct bucket *b)
 {
     uint64_t clock_ms = b->space->time_ms, log_ms = space_log(b->space).time_ms;
-    return !clock_ms || (b->settings.format2 && clock_ms < log_ms) ? log_ms : clock_ms;
+    return clock_ms < log_ms ? log_ms : clock_ms;
 }
 
 static struct transaction_header next_header(const struct bucket *b, unsigned which, unsigned flags)
@@ -230,6 +238,12 @@ int bucket_configure(struct bucket *b, unsigned which, const struct bucket_setti
     return rc;
 }
 
+/* As a transaction of upkeep, it does not bring back a bucket that another writer deletes meanwhile. */
+int bucket_convert(struct bucket *b, struct dsdn_error *error)
+{
+    return b->unpublished ? DSDN_OK : bucket_write(b, NULL, 0, BUCKET_KEEP_VERSION, NULL, error);
+}
+
 int bucket_drop_history(struct bucket *b, struct dsdn_error *error)
 {
     int rc = check_spool(b, error);
@@ -272,7 +286,9 @@ static int check_published(struct bucket *b, uint64_t serial, struct dsdn_error 
         if (b->wanted < serial) b->wanted = serial;
         int rc = bucket_follow(b, error);
         if (rc) return rc;
-        waits = b->leftovers.cnt || (b->unpublished && b->unpublished->header.serial <= serial);
+        waits = b->unpublished && b->unpublished->header.serial <= serial;
+        if (waits && (rc = space_check_protocol(s, error))) return rc;
+        waits |= b->leftovers.cnt != 0;
     }
     if (!waits && (!serial || !owed_check(b, serial, error))) return DSDN_OK;
     if (s->trouble.code == DSDN_E_INCOMPLETE) return pass_on(&s->trouble, error);

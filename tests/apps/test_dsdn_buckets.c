@@ -128,7 +128,7 @@ INSTEAD(int, space_create,
     return unsetenv("FIND");
 }
 
-INSTEAD(int, space_check_features, (const struct space *s, struct bucket_settings *wanted, ERROR))
+INSTEAD(int, space_check_features, (const struct space *s, const struct bucket_settings *wanted, ERROR))
 {
     (void)s, (void)wanted;
     return result_of("FEATURES", why);
@@ -262,7 +262,7 @@ static void a_change_is_checked_paid_and_flushed(void **unused)
         {"FIND=NOT_FOUND FUND=INCOMPLETE bucket create abc", 6, "!created"},
         {"FIND=NOT_FOUND bucket create abc --public --copies 2 --keep 1m", 0,
          "funded 2\ncreated abc public=1 keep=60000\nflushed|dsdn://abc"},
-        {"bucket set abc --copies 2", 0, "funded 2\nchanged copies\nkeep|flushed|already stored keeps"},
+        {"bucket set abc --copies 2", 0, "funded 2\nchanged copies\nkeep|flushed|upkeep converts"},
         {"bucket set abc --cipher aes --space 2 --json", 0,
          "funded 5\nchanged cipher\nkeep|\"space\":2|\"name\":\"abc\""},
         {"WRITE=INCOMPLETE bucket set abc --keep 1h", 0, "changed keep\nkeep=3600000|!already stored"},
@@ -287,7 +287,7 @@ static void a_change_is_checked_paid_and_flushed(void **unused)
         {"RENEW=IO bucket flush abc", 2, "RENEW fails"},
         {"bucket snapshot create abc s --json", 0,
          "funded 5\ncreated s\nflushed|\"name\":\"abc\",\"snapshot\":\"s\""},
-        {"WRITE=LOCKED bucket snapshot create abc s", 2, "!funded"},
+        {"WRITE=LOCKED bucket snapshot create abc s", 0, "created s"},
         {"COMMIT=EXISTS bucket snapshot create abc s", 2, "COMMIT fails"},
         {"bucket snapshot create abc seq:1", 1, "!funded"},
     };

@@ -12,7 +12,8 @@
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
  --wrap=remote_is_renewing --wrap=bucket_get --wrap=seal_status
- --wrap=bucket_survey_places --wrap=waker_wait --wrap=dsdn_carry_fd --wrap=space_check_features */
+ --wrap=bucket_survey_places --wrap=waker_wait --wrap=dsdn_carry_fd --wrap=space_check_features
+ --wrap=lock_census_step */
 /* Opening, funding and describing a space (client/buckets/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
@@ -28,7 +29,7 @@
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
-enum { FEES = 50, SPARE = 700, TRANSFER_FEE = 9, ROW_FEE = 10000, FIRST_FEES = TRANSFER_FEE + ROW_FEE };
+enum { CHUNKS = 3, FEES = 50, SPARE = 700, TRANSFER_FEE = 9, ROW_FEE = 10000, FIRST_FEES = TRANSFER_FEE + ROW_FEE };
 enum { LEASE_FEES = ROW_FEE + 1 }; /* of the lease that a first write creates, to set its payer */
 
 static struct client_space *space;
@@ -115,7 +116,7 @@ INSTEAD(struct dsdn_rent_outlook, client_rent_outlook, (const struct dsdn *a, co
 INSTEAD(struct remote_quote, remote_quote, (const struct remote *r, uint64_t bytes, const struct bucket_settings *settings))
 {
     (void)r;
-    return (struct remote_quote){.rent = bytes * settings->copies, .fees = FEES, .spare = SPARE, .days = 20};
+    return (struct remote_quote){.rent = bytes * settings->copies, .fees = FEES, .spare = SPARE, .chunks = CHUNKS, .days = 20};
 }
 
 static uint32_t withdrawal_cnt;
@@ -160,10 +161,22 @@ static void packs(void *self, const struct bucket_id *id, void (*each)(void *, c
              &(struct remote_pack){.size = 100, .copies = 2, .live = live, .held = 2, .deleted = live == 3});
 }
 
-static void read_log(void *self, struct remote_log *log)
+static void no_volumes(void *self, const struct bucket_id *id, void (*each)(void *, const struct remote_volume *), void *user)
 {
-    (void)self;
-    *log = (struct remote_log){.live = true};
+    (void)self, (void)id, (void)each, (void)user;
+}
+
+static void limits(void *self, uint32_t holders, struct remote_limits *out)
+{
+    (void)self, (void)holders;
+    *out = (struct remote_limits){VOLUME_MIN, VOLUME_MIN};
+}
+
+INSTEAD(int, lock_census_step, (struct bucket * b, struct lock_counting **counting, struct lock_census *census, ERROR))
+{
+    (void)b, (void)counting, (void)why;
+    *census = (struct lock_census){0};
+    return DSDN_OK;
 }
 
 static unsigned seal_looks;
@@ -178,13 +191,13 @@ INSTEAD(void, seal_status, (const struct space *s, struct seal_status *status))
 INSTEAD(const struct bucket_remote *, remote_calls, (const struct remote *r))
 {
     static const struct bucket_remote calls = {
-        .log = read_log, .packs = packs, .submitted = submitted, .afford = afford, .prices = prices};
+        .limits = limits, .volumes = no_volumes, .packs = packs, .submitted = submitted, .afford = afford, .prices = prices};
     (void)r;
     return &calls;
 }
 
-/* A network without format 2. */
-INSTEAD(int, space_check_features, (const struct space *s, struct bucket_settings *settings, ERROR))
+/* A network with too few operators for any code. */
+INSTEAD(int, space_check_features, (const struct space *s, const struct bucket_settings *settings, ERROR))
 {
     (void)s;
     return settings->features.erasure.data ? dsdn_fail(why, DSDN_E_USAGE, "no erasure coding") : DSDN_OK;
@@ -516,13 +529,13 @@ static void a_quote_counts_packs_of_data_and_of_the_index(void **unused)
     for (size_t i = 0; i < COUNT(refused); i++)
         fails(USAGE, "", client_space_quote(space, 1, 1, &refused[i], &q, no_error()));
     succeeds(client_space_quote(space, BUCKET_PACK_MAX, 2, &put, &q, no_error()));
-    assert_int_equal(q.stored, BUCKET_PACK_MAX + BUCKET_PACK_MAX / 100 + 2048);
+    assert_int_equal(q.stored, BUCKET_PACK_MAX + BUCKET_PACK_MAX / 4000 + 256);
     assert_int_equal(q.paid, BUCKET_PACK_MAX + 2 * DSDN_RENT_LEAST);
     assert_int_equal(q.cost, 66 * 3 * 20 * 86400);
-    assert_true(q.rented && q.chunks == 3 && q.days == 20 && q.pay == 3 * q.stored &&
+    assert_true(q.rented && q.chunks == CHUNKS && q.days == 20 && q.pay == 3 * q.stored &&
                 q.spendable == 1000 * TOKEN);
     succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));
-    assert_true(!q.chunks && !q.paid && q.fee == FEES + FIRST_FEES + LEASE_FEES);
+    assert_true(!q.paid && q.fee == FEES + FIRST_FEES + LEASE_FEES);
     succeeds(client_space_deposit(space, FEES, no_error()));
     chain_set(&chain, "storage_price", 0);
     succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));
@@ -576,14 +589,16 @@ static void reports_have_each_figure_in_its_place(void **unused)
     succeeds(describe(t.buckets));
     for (size_t i = 0; i < COUNT(lines); i++) assert_has(p.text, lines[i]);
     assert_lacks(p.text, "no commit needs");
-    assert_has(p.json.bytes, "'public':false,'cipher':'aes','copies':4,'keep_ms':30,'created_ms':31,'writer':"
+    assert_has(p.json.bytes, "'public':false,'cipher':'aes','copies':4,'keep_ms':30,"
+                             "'format':2,'erasure':null,'volume_size':4294967296,'versioning':'off','object_lock':false,'created_ms':31,'writer':"
                              "'desk','readers':['cc00");
     assert_has(p.json.bytes, "'served_publicly':false,'generation':8,'committed_ms':9,'packs':3,'stored_bytes':300,"
                              "'packs_short_of_copies':2,'packs_without_copies':1,'rent_per_day':'600',"
                              "'objects':13,'object_bytes':14,'live_bytes':15,'commits':11,"
                              "'history_bytes':18,'history_rent_per_day':'19','snapshots':12,"
                              "'snapshot_bytes':16,'snapshot_rent_per_day':'17','unused_bytes':20,"
-                             "'unused_rent_per_day':'21','unpublished':5,'unpublished_age_ms':6,"
+                             "'unused_rent_per_day':'21','volumes':0,'chunks':3,'paid_bytes':1572864,'old_versions':0,"
+                             "'old_version_bytes':0,'only_locked_bytes':0,'unpublished':5,'unpublished_age_ms':6,"
                              "'unstored_bytes':7,'packs_at_risk':22");
     t.status = (struct space_status){.generation = 0};
     t.survey_rc = DSDN_E_IO;
@@ -591,7 +606,7 @@ static void reports_have_each_figure_in_its_place(void **unused)
     assert_has(rig.notices, "not known: no survey");
     assert_has(p.json.bytes, "'public':true,'cipher':'none'");
     assert_lacks(p.json.bytes, "objects");
-    assert_has(p.text, "any machine that has the key\nstored:");
+    assert_has(p.text, "any machine that has the key\npaid for:");
     assert_lacks(p.text, "content:");
     t.survey_rc = DSDN_E_INTERRUPTED;
     fails(INTERRUPTED, "no survey", describe(t.buckets));

@@ -130,7 +130,6 @@ static void an_upload_never_weakens_stored_data(void **state)
 {
     const struct bucket_erasure none = {0};
     (void)state;
-    rig.net->has_locks = true;
     side_flush(side_start(1));
     side_stop(&rig.sides[1]);
     put("in/a", "1");

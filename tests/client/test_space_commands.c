@@ -1,4 +1,5 @@
-/* link: dsdn_deploy --wrap=client_space_open --wrap=client_space_close --wrap=client_space_wait
+/* link: --wrap=remote_status
+ * dsdn_deploy --wrap=client_space_open --wrap=client_space_close --wrap=client_space_wait
    --wrap=client_space_turn --wrap=client_space_progress --wrap=client_space_flush --wrap=client_space_fund
    --wrap=remote_calls --wrap=agent_now --wrap=client_quote_placement --wrap=space_requests_ask
    --wrap=clock_ticks
@@ -244,6 +245,12 @@ static void a_gateway_that_lags_is_awaited_and_one_that_fails_is_a_warning(void 
     }
 }
 
+INSTEAD(void, remote_status, (const struct remote *r, struct remote_status *status))
+{
+    (void)r;
+    *status = (struct remote_status){.balance = (uint64_t)w.payments};
+}
+
 static void the_gateway_does_the_upkeep_of_its_buckets(void **state)
 {
     const struct scripted started = {"compact test start",
@@ -260,14 +267,12 @@ static void the_gateway_does_the_upkeep_of_its_buckets(void **state)
     assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error), DSDN_E_IO);
 
     const struct scripted incomplete = {"compact test start", .reply.upkeep_code = DSDN_E_INCOMPLETE};
-    uint64_t bytes;
-    PLAY(incomplete, incomplete, {.request = "compact test start"});
+    PLAY(incomplete, {"compact test start", .reply = {.upkeep_code = DSDN_E_INCOMPLETE, .upkeep.planned_bytes = 700}},
+         {.request = "compact test start"});
     assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error),
                      DSDN_E_INCOMPLETE);
-    rig.net->too_poor = true;
     assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error), DSDN_OK);
-    fake_pack_cnt(rig.net, NULL, &bytes);
-    assert_true(w.payments == 1 && w.paid.bytes == bytes && w.paid.copies == 3);
+    assert_true(w.payments == 1 && w.paid.bytes == 700 && w.paid.copies == 3);
 }
 
 static void a_purge_ends_when_neither_side_deletes_more(void **state)

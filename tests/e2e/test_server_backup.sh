@@ -128,5 +128,4 @@ refuses 1 "days or years" dsdn bucket set vault --lock 6m
 ends 0 dsdn bucket set vault --lock 3d --lock-mode governance --json
 says '"volume_size":134217728,"versioning":"on","object_lock":true' out
 refuses 1 "versioning stays on" dsdn bucket set vault --versioning suspended
-ends 0 dsdn bucket upgrade vault --json
 exit $failed

@@ -10,6 +10,7 @@
 #include "sinks/buckets/packs_private.h"
 #include "sinks/buckets/transaction.h"
 #include "sinks/files/format.h"
+#include "tests/support/format_1.h"
 #include "tests/support/run_store.h"
 
 enum { BODY_MAX = 16384 };
@@ -90,6 +91,7 @@ static void commit(struct dsdn_view input, bool seal, uint8_t format)
     bucket_root_of(1, (struct dsdn_view){copy, len}, root);
     if (!bucket_commit_open((struct dsdn_view){copy, len}, root, &id, &space, &opened, NULL) && !opened.settings.enc) {
         CHECK(!bucket_commit_seal(&opened, &id, again, &again_len, NULL));
+        if (opened.settings.format1) again_len = commit_to_format_1(again, again_len, NULL);
         CHECK(again_len == len && !memcmp(again, copy, len));
     }
     free(copy);

@@ -1,8 +1,8 @@
-/* Which settings of format 2 a bucket may get. */
+/* Which features a bucket may get. */
 #include "tests/support/bucket_invariants.h"
 #include "tests/support/lock_rig.h"
 
-#define FEATURES(...) (&(struct bucket_settings){.format2 = true, .features = {__VA_ARGS__}})
+#define FEATURES(...) (&(struct bucket_settings){.features = {__VA_ARGS__}})
 
 static void expect_change(unsigned which, const struct bucket_settings *settings)
 {
@@ -20,7 +20,7 @@ static void expect_refusal(const char *text, unsigned which, const struct bucket
     assert_int_equal(space_serial(s->space), serial);
 }
 
-static void features_need_the_protocol_and_then_an_upgrade(void **state)
+static void an_old_bucket_gets_features_once_the_network_has_upgraded(void **state)
 {
     const struct bucket_settings *all = FEATURES(.erasure = {2, 1}, .volume_size = BUCKET_VOLUME_SIZE_MIN,
                                                  .versioning = BUCKET_VERSIONING_ON, .lock.enabled = true);
@@ -28,13 +28,10 @@ static void features_need_the_protocol_and_then_an_upgrade(void **state)
                              BUCKET_SET_LOCK};
     const size_t cnt = sizeof each / sizeof *each;
     (void)state;
-    rig.net->has_locks = false;
-    side_flush(side_start(0));
-    expect_refusal("protocol 6.0.0", BUCKET_SET_FORMAT2, all);
-    for (size_t i = 0; i < cnt; i++) expect_refusal("protocol 6.0.0", each[i], all);
-    rig.net->has_locks = true;
-    for (size_t i = 0; i < cnt; i++) expect_refusal("`dsdn bucket upgrade test`", each[i], all);
-    expect_change(BUCKET_SET_FORMAT2, all);
+    side_make_format_1(side_start(0), "test");
+    rig.net->protocol = DSDN_PROTOCOL_OLDEST_FULL - 1;
+    for (size_t i = 0; i < cnt; i++) expect_refusal("must upgrade", each[i], all);
+    rig.net->protocol = DSDN_PROTOCOL_NEWEST;
     for (size_t i = 0; i < cnt; i++) expect_change(each[i], all);
     const struct bucket_features *seen = &bucket_settings(side_start(1)->bucket)->features;
     assert_true(seen->erasure.data == 2 && seen->volume_size == BUCKET_VOLUME_SIZE_MIN && seen->lock.enabled);
@@ -77,7 +74,7 @@ static void versioning_and_object_lock_cannot_be_turned_off(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        LOCK_TEST(features_need_the_protocol_and_then_an_upgrade),
+        LOCK_TEST(an_old_bucket_gets_features_once_the_network_has_upgraded),
         LOCK_TEST(a_code_needs_two_spare_operators_and_allows_larger_volumes),
         LOCK_TEST(versioning_and_object_lock_cannot_be_turned_off),
     };

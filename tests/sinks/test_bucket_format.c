@@ -7,6 +7,7 @@
 
 #include "sinks/buckets/commit.h"
 #include "sinks/files/format.h"
+#include "tests/support/format_1.h"
 #include "tests/support/run_store.h"
 
 #include <sodium.h>
@@ -75,7 +76,10 @@ static void check_values(void **state)
     commit.runs[0].root = (struct bucket_span){5127, 5, 116};
     commit.runs[0].bytes = 112;
     assert_int_equal(bucket_commit_seal(&commit, &id, record, &record_len, &error), 0);
-    assert_int_equal(open_record(&id, NULL), 0);
+    assert_true(!open_record(&id, NULL) && !opened.settings.format1);
+    assert_hex(root, 32, "071400000000000007e05d4ac1c7277d2da13bd285ef10607994817c3c04f9f0");
+    record_len = commit_to_format_1(record, record_len, NULL);
+    assert_true(!open_record(&id, NULL) && opened.settings.format1);
     assert_hex(root, 32, "0714000000000000711750a388e4563bbb3f273aa634a6e1bdb5269423771183");
 }
 

@@ -1,5 +1,5 @@
 /* link: --wrap=packs_size --wrap=packs_read --wrap=bucket_commit_open --wrap=packs_stored
- * --wrap=packs_discard --wrap=run_blocks */
+ * --wrap=packs_discard --wrap=run_blocks --wrap=bucket_read --wrap=fill_resume --wrap=packs_keep_loose */
 /* A bucket's transactions and spooled packs as its head moves and rolls back.  The test stands in for the log
  * and the packs. */
 #include "sinks/buckets/private.h"
@@ -34,6 +34,22 @@ int __wrap_packs_read(void)
 {
     return world.commit_code;
 }
+
+int __wrap_bucket_read(void);
+int __wrap_bucket_read(void)
+{
+    return DSDN_OK;
+}
+
+/* No pack is in a volume. */
+int __wrap_fill_resume(void);
+int __wrap_fill_resume(void)
+{
+    return DSDN_OK;
+}
+
+void __wrap_packs_keep_loose(void);
+void __wrap_packs_keep_loose(void) {}
 
 int __wrap_bucket_commit_open(struct dsdn_view tail, const uint8_t *root, const void *id, const void *reader, struct bucket_commit *commit);
 int __wrap_bucket_commit_open(struct dsdn_view tail, const uint8_t *root, const void *id, const void *reader, struct bucket_commit *commit)

@@ -50,7 +50,7 @@ static void a_random_life(void **state)
 
 static void a_locked_night_is_sent_once(void **state)
 {
-    struct side *s = start_bucket((struct bucket_settings){.format2 = true, .features.erasure = {6, 10}});
+    struct side *s = start_bucket((struct bucket_settings){.features.erasure = {6, 10}});
     (void)state;
     put(s, 0, MIB);
     side_flush(s);

@@ -92,7 +92,6 @@ static void on_copy(void (*check)(struct space *reader))
     struct side *reader = &rig.sides[READER];
     size_t size = net->state.cnt * sizeof *net->state.rows;
     rig.net = fake_new();
-    rig.net->has_locks = net->has_locks;
     rig.net->time_ms = net->time_ms;
     rig.net->turn_ms = 0;
     rig.net->state.cnt = net->state.cnt;
@@ -316,7 +315,6 @@ static void configure(void)
                      .versioning = BUCKET_VERSIONING_ON}};
     unsigned which = features()->versioning ? BUCKET_SET_LOCK : BUCKET_SET_VERSIONING;
     if (!draw(3)) which = BUCKET_SET_ERASURE;
-    if (!bucket_settings(writer->bucket)->format2) which = BUCKET_SET_FORMAT2;
     RIG_OK(bucket_configure(writer->bucket, which, &settings, NULL, &rig.error));
     if (!draw(6)) add_lifecycle_rule();
 }
@@ -344,8 +342,7 @@ static void take_snapshot(void)
 {
     struct state *s = add_state(UINT64_MAX);
     (void)snprintf(s->name, sizeof s->name, "s%u", life.state_cnt);
-    if (bucket_settings(writer->bucket)->format2 && draw(3))
-        s->until_ms = now() + (1 + draw(LOCK_DAYS)) * DAY;
+    if (draw(3)) s->until_ms = now() + (1 + draw(LOCK_DAYS)) * DAY;
     RIG_OK(bucket_snapshot_create_locked(writer->bucket, s->name, s->until_ms, NULL, &rig.error));
 }
 
@@ -475,8 +472,8 @@ static void live(bool as_gateway)
     options->upkeep_every_ms = as_gateway ? UPKEEP_MS : 0;
     rig.net->limits = (struct remote_limits){.chunk_max = 2 * MIB, .volume_min = 256 * KIB};
     writer = start_bucket((struct bucket_settings){.enc = DSDN_FILE_XCHACHA, .keep_ms = life.keep_ms});
+    side_make_format_1(writer, "test");
     rig.net->settle_lag = SETTLE_LAG;
-    rig.net->has_locks = true;
     for (unsigned i = 0; i < STEPS; i++) {
         steps[draw(sizeof steps / sizeof *steps)]();
         unsigned key = draw(KEYS);

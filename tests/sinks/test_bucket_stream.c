@@ -1,4 +1,5 @@
 /* The bytes of objects, through a space with a network in memory. */
+#include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/stream.h"
 
 #include "sinks/buckets/packs_peek.h"
@@ -158,6 +159,7 @@ static void a_fetched_segment_in_memory_is_checked_too(void **state)
     struct bucket_upload *u = put(0, TEXT, TEXT, TEXT, &entry);
     struct bucket_extent extent = entry.extents[0];
     const struct bucket_span span = extent.spans[0];
+    packs_keep_loose(packs, bucket_id(w.bucket), span.pack);
     packs_seal(packs, bucket_id(w.bucket), span.pack);
     while (packs_place(packs, bucket_id(w.bucket), span.pack) != PACKS_ELSEWHERE) turn();
     expect(&entry, 0, TEXT);

@@ -208,7 +208,7 @@ static void another_machine_restores_the_bucket_of_a_gateway(void **state)
 {
     (void)state;
     rig.sides[0].options.claims = true;
-    struct side *gateway = side_start(0); /* format 1 */
+    struct side *gateway = side_start(0);
     rig_put(gateway->bucket, "a", "1");
     rig_put(gateway->bucket, "b", "1");
     const struct restore_request request = side_remember(gateway, RESTORE_FILES);

@@ -56,8 +56,6 @@ static void backups_are_coded_from_twenty_operators_on(void **state)
     const struct bucket_remote *remote = &fake_join(net, NULL)->remote;
     (void)state;
     net->operators = 20;
-    assert_int_equal(bucket_backup_code(remote, 20).data, 0); /* format 1 has no codes */
-    net->has_locks = true;
     assert_true(bucket_backup_code(remote, 20).data == 6 && bucket_backup_code(remote, 20).parity == 10);
     net->operators = 18;
     assert_int_equal(bucket_backup_code(remote, 19).data, 0);

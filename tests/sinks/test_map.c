@@ -19,7 +19,6 @@ static uint8_t data[2 * MIB];
 static int setup(void **state)
 {
     rig_setup(state);
-    rig.net->has_locks = true;
     rig.net->limits.volume_min = 2 * PACK;
     rig.net->limits.chunk_max = VOLUME_PACKS * PACK;
     return 0;
@@ -568,15 +567,17 @@ static void downloads_and_old_commits_follow_their_packs(void **state)
 {
     for (int i = 0; i < 4; i++, restart_rig(state)) {
         bool is_pinned = i & 1;
-        rig.net->has_locks = i & 2; /* otherwise it is upgraded during the download */
+        rig.net->limits.volume_min = i & 2 ? 2 * PACK : VOLUME_MIN;
         struct side *s = side_start(0);
         end_stream(s->bucket, stream(s->bucket, MIB));
         side_flush(s);
+        if (!(i & 2)) { /* it is converted during the download */
+            RIG_OK(bucket_configure(s->bucket, BUCKET_SET_KEEP, bucket_settings(s->bucket), NULL, &rig.error));
+            side_make_format_1(s, "test");
+        }
         const struct space_status old = status_of(s);
         struct reading r = begin_reading(visit(s, is_pinned ? old.root : NULL), 0);
         read_on(&r);
-        rig.net->has_locks = true;
-        RIG_OK(bucket_configure(s->bucket, BUCKET_SET_FORMAT2, bucket_settings(s->bucket), NULL, &rig.error));
         rig_delete(s->bucket, "0");
         side_flush(s);
         move_everything(s);

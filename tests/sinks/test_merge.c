@@ -174,7 +174,7 @@ static void each_fault_alone_keeps_the_old_chunks_of_a_running_writer(void **sta
 static void another_machine_deletes_nothing_before_settlement(void **state)
 {
     (void)state;
-    struct side *s = start_bucket((struct bucket_settings){.format2 = true, .keep_ms = 30 * DAY});
+    struct side *s = start_bucket((struct bucket_settings){.keep_ms = 30 * DAY});
     commit_each(s, 0, 17, 100);
     upkeep(s, "test", UPKEEP_COMPACT);
     commit_each(s, 17, 17, 100);
@@ -243,7 +243,7 @@ static void a_replaced_snapshot_frees_nothing_before_settlement(void **state)
 static void a_merge_is_taken_back_if_its_volume_is_lost_early(void **state)
 {
     for (int erased = 0; erased < 2; erased++, rig_teardown(state), rig_setup(state)) {
-        struct side *s = start_bucket((struct bucket_settings){.format2 = true, .keep_ms = 30 * DAY});
+        struct side *s = start_bucket((struct bucket_settings){.keep_ms = 30 * DAY});
         commit_each(s, 0, 17, 100);
         upkeep(s, "test", UPKEEP_COMPACT);
         commit_each(s, 17, 17, 100);
@@ -352,16 +352,16 @@ static void everything_is_recoded_after_the_settings_change(void **state)
     expect_model();
 }
 
-static void an_upgraded_bucket_moves_only_what_pays_and_within_a_budget(void **state)
+static void a_converted_bucket_moves_only_what_pays_and_within_a_budget(void **state)
 {
     (void)state;
-    rig.net->limits = (struct remote_limits){.chunk_max = MIB, .volume_min = 64 * KIB};
     struct side *s = start_bucket((struct bucket_settings){.keep_ms = 30 * DAY});
     commit_each(s, 0, 17, 250 * KIB);
     commit_each(s, 17, 8, 100);
-    rig.net->has_locks = true;
-    configure(s, BUCKET_SET_FORMAT2, (struct bucket_settings){.format2 = true});
+    rig.net->limits = (struct remote_limits){.chunk_max = MIB, .volume_min = 64 * KIB};
+    side_make_format_1(s, "test");
     assert_int_equal(upkeep(s, "test", UPKEEP_MERGE).merged_packs, 0);
+    assert_false(bucket_settings(s->bucket)->format1);
     assert_int_equal(upkeep(s, "test", UPKEEP_COMPACT).merged_packs, 9);
     assert_true(!place_of(s, 0).volume && place_of(s, 17).volume);
     configure(s, BUCKET_SET_COPIES, (struct bucket_settings){.copies = 2});
@@ -586,7 +586,7 @@ static void a_gateway_surveys_a_large_bucket_in_slices(void **state)
     rig.sides[1].options.upkeep_every_ms = 3600 * DAY;
     rig.sides[1].options.memory_max = KIB;
     rig.net->limits = (struct remote_limits){.chunk_max = 256 * KIB, .volume_min = 64 * KIB};
-    struct side *s = start_bucket((struct bucket_settings){.format2 = true});
+    struct side *s = start_bucket((struct bucket_settings){0});
     commit_each(s, 0, 24, 130 * KIB);
     for (unsigned i = 4; i < 24; i++) drop(s, i);
     side_flush(s);
@@ -615,7 +615,7 @@ int main(int argc, char **argv)
         RIG_TEST(a_merge_waits_for_every_piece_of_a_code),
         RIG_TEST(a_volume_is_rewritten_once_a_quarter_is_dead_and_that_pays),
         RIG_TEST(everything_is_recoded_after_the_settings_change),
-        RIG_TEST(an_upgraded_bucket_moves_only_what_pays_and_within_a_budget),
+        RIG_TEST(a_converted_bucket_moves_only_what_pays_and_within_a_budget),
         RIG_TEST(a_merge_stays_within_the_spool_and_cleans_up),
         RIG_TEST(a_sparse_pack_is_compacted_only_under_a_series_of_snapshots),
         RIG_TEST(orphans_and_empty_containers_go),

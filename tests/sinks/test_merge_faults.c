@@ -91,7 +91,7 @@ static void nothing_is_lost_and_the_bucket_comes_to_rest(void **state)
         seed = n;
         rig.net->settle_lag = SETTLE_LAG;
         rig.net->limits = (struct remote_limits){.chunk_max = 256 * KIB, .volume_min = 64 * KIB};
-        struct side *s = start_bucket((struct bucket_settings){.format2 = true, .keep_ms = n % 2 * 2 * DAY});
+        struct side *s = start_bucket((struct bucket_settings){.keep_ms = n % 2 * 2 * DAY});
         side_start(1);
         pass_time(1000);
         for (int i = 0; i < EPISODES; i++) run_episode();

@@ -12,7 +12,7 @@ static void ten_thousand_small_commits_come_to_rest_below_fifty_chunks(void **st
     rig.sides[0].options.upkeep_every_ms = UPKEEP_EVERY_MS;
     rig.net->settle_lag = 30;
     struct side *s = start_bucket(
-        (struct bucket_settings){.format2 = true, .enc = DSDN_FILE_XCHACHA, .keep_ms = 30 * DAY});
+        (struct bucket_settings){.enc = DSDN_FILE_XCHACHA, .keep_ms = 30 * DAY});
     for (unsigned i = 0; i < cnt; i++) {
         commit_each(s, i, 1, 1000);
         space_status(s->space, s->bucket, &status);

@@ -368,5 +368,5 @@ int main(void)
         RIG_TEST(a_status_reaches_the_terminal_as_text),
         RIG_TEST(the_log_keeps_its_newest_whole_lines),
     };
-    return RIG_RUN_FORMATS(tests, 1 << 20);
+    return RIG_RUN_LAYOUTS(tests, 1 << 20);
 }

@@ -629,5 +629,5 @@ int main(void)
         RIG_TEST(test_copies_of_one_spool_do_not_hide_each_other),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
-    return RIG_RUN_FORMATS(tests, 1);
+    return RIG_RUN_LAYOUTS(tests, 1);
 }

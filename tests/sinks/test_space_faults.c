@@ -655,5 +655,5 @@ int main(void)
         RIG_TEST(test_writes_are_late_a_quarter_of_an_hour_after_they_were_due),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
-    return RIG_RUN_FORMATS(tests, 1);
+    return RIG_RUN_LAYOUTS(tests, 1);
 }

@@ -736,5 +736,5 @@ int main(void)
         RIG_TEST(a_late_merge_does_not_revive_a_deleted_bucket),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
-    return RIG_RUN_FORMATS(tests, 1);
+    return RIG_RUN_LAYOUTS(tests, 1);
 }

@@ -437,5 +437,5 @@ int main(void)
         RIG_TEST(a_listing_may_begin_at_a_key_that_is_too_long_to_store),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
-    return RIG_RUN_FORMATS(tests, 1);
+    return RIG_RUN_LAYOUTS(tests, 1);
 }

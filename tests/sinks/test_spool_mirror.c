@@ -443,7 +443,6 @@ static void play(uint64_t seed)
     enum bucket_level level = seed % 5 ? BUCKET_MIRROR : BUCKET_LOG;
     memset(&model, 0, sizeof model);
     model.seed = seed;
-    rig.net->has_locks = below(4);
     if (below(2)) rig.net->limits.volume_min = TEXT_CAP;
     rig.net->settle_lag = below(2) ? 2 : 50;
     mirror.replay = true;

@@ -1,4 +1,4 @@
-/* link: --wrap=packs_read --wrap=packs_append --wrap=run_cursor_peek */
+/* link: --wrap=bucket_read --wrap=packs_append --wrap=run_cursor_peek */
 /* Surveys and rounds of upkeep while reads fail or wait, the head moves on, and the spool is short of room.
  */
 #include "tests/support/space_rig.h"
@@ -9,10 +9,8 @@
 
 enum { MIB = 1 << 20, DAY = 86400000 };
 
-FAILS(packs_read,
-      (struct packs * p, const struct bucket_id *b, struct bucket_span span, uint32_t ahead, uint8_t *out,
-       ERROR),
-      (p, b, span, ahead, out, why))
+FAILS(bucket_read, (struct bucket * b, struct bucket_span span, uint32_t ahead, uint8_t *out, ERROR),
+      (b, span, ahead, out, why))
 FAILS(packs_append,
       (struct packs * p, const struct bucket_id *b, struct packs_lane *lane, struct dsdn_view bytes,
        enum packs_how how, struct bucket_span *span, ERROR),
@@ -311,6 +309,7 @@ static void a_report_keeps_the_deletions_that_a_rollback_has_left(void **state)
     struct upkeep *u = advance_to_deletion(s->bucket, UPKEEP_SWEEP);
     for (uint64_t id = 1; id <= 4; id *= 2) declare_unused(s->bucket, id)->deleted = true;
     assert_true(upkeep_advance(u, &rig.error) == DSDN_E_AGAIN && u->report.deleted_bytes == 7);
+    assert_true(upkeep_advance(u, &rig.error) == DSDN_E_AGAIN && u->phase == UPKEEP_REMOVE);
     fake_erase(rig.net, fake_find(rig.net, FAKE_PACK, &s->bucket->id, 1));
     declare_unused(s->bucket, 4);
     u->deleted_in++; /* pack 2 is held by no node, so its deletion need not be settled */
@@ -424,7 +423,7 @@ static void a_snapshot_is_not_changed_while_the_index_cannot_be_read(void **stat
     struct side *s = side_start(0);
     rig_put(s->bucket, "a", "1");
     side_flush(s);
-    fail_named("packs_read", DSDN_E_IO);
+    fail_named("bucket_read", DSDN_E_IO);
     assert_int_equal(bucket_snapshot_create(s->bucket, "s", NULL, &rig.error), DSDN_E_IO);
     assert_true(call_failed() && !s->bucket->unpublished);
 }

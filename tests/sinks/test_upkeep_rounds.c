@@ -159,7 +159,7 @@ static void commits_beside_a_locked_snapshot_do_not_list_the_seals(void **state)
     struct lock_census census;
     rig.sides[0].options.seals = true;
     struct side *s = make_light(
-        start_bucket((struct bucket_settings){.format2 = true, .writer = rig.sides[0].options.writer}));
+        start_bucket((struct bucket_settings){.writer = rig.sides[0].options.writer}));
     commit_each(s, 0, 1, 100);
     RIG_OK(bucket_snapshot_create_locked(s->bucket, "kept", rig.net->time_ms + 9 * DAY, NULL, &rig.error));
     RIG_OK(space_reached(s->space, s->bucket, space_serial(s->space), BUCKET_SEALED, &rig.error));

@@ -2,6 +2,7 @@
 #include "tests/support/space_rig.h"
 
 #include "sinks/buckets/history.h"
+#include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/upkeep.h"
 
 #include <inttypes.h>
@@ -95,6 +96,7 @@ static uint64_t abandon_a_pack(struct side *s)
     static const uint8_t zeros[1000];
     struct bucket_span span;
     RIG_OK(packs_append(bucket_packs(s->bucket), bucket_id(s->bucket), NULL, (struct dsdn_view){zeros, sizeof zeros}, PACKS_LAST, &span, &rig.error));
+    packs_keep_loose(bucket_packs(s->bucket), bucket_id(s->bucket), span.pack);
     rig_turns(3);
     return fake_find(rig.net, FAKE_PACK, bucket_id(s->bucket), span.pack)->pack.declared_ms;
 }
@@ -419,7 +421,7 @@ static void a_pack_is_rewritten_if_it_is_mostly_dead_and_that_pays_in_30_days(vo
     } cases[] = {
         {HALF, HALF, 0, 0, false, false},
         {HALF - 1, HALF + 1, 0, 0, false, true},
-        {HALF, HALF - 1, 0, 0, false, true}, /* it is small */
+        {HALF, HALF - 1, 0, 0, false, false}, /* a small one is merged instead */
         {1000, MIB - 1000, 0, SAVED / 2 - MARGIN, false, true},
         {1000, MIB - 1000, 0, SAVED / 2 + MARGIN, false, false},
         {HALF - 1, HALF + 1, 26 * (uint64_t)DAY, 0, false, true}, /* 30 * (1024 - 544) / 544 is 26.5 days */

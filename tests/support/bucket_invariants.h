@@ -89,7 +89,7 @@ static inline void check_bucket_invariants(void)
     if (rig.loses_data || changes == rig.checked_changes) return;
     rig.checked_changes = changes;
     struct observer o = {
-        .net = {.has_locks = net->has_locks, .stamp = 1, .time_ms = net->time_ms, .state = net->state}};
+        .net = {.protocol = net->protocol, .stamp = 1, .time_ms = net->time_ms, .state = net->state}};
     struct fake_writer *reader = fake_join(&o.net, rig.key.public_key);
     const struct space_options options = {.io = &dsdn_io_system,
                                           .remote = &reader->remote,

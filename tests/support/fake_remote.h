@@ -9,6 +9,7 @@
 #define DSDN_TESTS_FAKE_REMOTE_H
 
 #include "log/chunk_sections.h"
+#include "roles/protocol.h"
 #include "sinks/buckets/volume.h"
 
 #include <setjmp.h>
@@ -85,7 +86,7 @@ struct fake_net {
     bool nodes_forget;   /* pushes are confirmed and dropped */
     bool too_poor;       /* afford fails, and so does a transaction that declares */
     uint8_t live_max;    /* not 0: no pack gets more live copies */
-    bool has_locks;      /* protocol 6.0.0 */
+    uint64_t protocol;   /* the newest, unless a test sets another */
     bool checks_fail;
     uint64_t lock_funds;      /* not 0: what a space can spend on locks at a time */
     uint32_t pieces_refused;  /* a bit for each chunk of a volume that no node takes */
@@ -218,7 +219,7 @@ static inline void fake_log(void *self, struct remote_log *log)
     struct fake_writer *w = self;
     const struct fake_net *net = w->net;
     *log = (struct remote_log){.live = !net->log_away, .stamp = 2 * net->stamp + net->log_away, .sequence = net->state.sequence,
-                               .has_locks = net->has_locks, .fallback = net->fallback, .settled = net->settled, .time_ms = net->time_ms, .nonce = fake_nonce(w)};
+                               .protocol = net->protocol, .fallback = net->fallback, .settled = net->settled, .time_ms = net->time_ms, .nonce = fake_nonce(w)};
 }
 
 static inline uint64_t fake_settled_ms(void *self)
@@ -395,6 +396,7 @@ static inline int fake_submit(void *self, const struct remote_change *changes, u
     assert_true(cnt >= 1 && cnt <= REMOTE_CHANGES_MAX);
     assert_int_equal(w->change_cnt, 0);
     assert_false(w->net->log_away);
+    if (dsdn_protocol_is_outdated(w->net->protocol)) return dsdn_protocol_require_full(w->net->protocol, error);
     for (uint32_t i = 0; i < cnt; i++) {
         assert_memory_equal(changes[i].bucket.owner, w->owner, 32);
         bool is_volume = changes[i].action == REMOTE_DECLARE_VOLUME;
@@ -460,7 +462,7 @@ static inline struct fake_net *fake_new(void)
 {
     struct fake_net *net = malloc(sizeof *net);
     if (!net) abort();
-    *net = (struct fake_net){.turn_ms = 1000, .stamp = 1, .time_ms = UINT64_C(1800000000000), .operators = 20,
+    *net = (struct fake_net){.protocol = DSDN_PROTOCOL_NEWEST, .turn_ms = 1000, .stamp = 1, .time_ms = UINT64_C(1800000000000), .operators = 20,
                              .limits = {DSDN_CHUNK_LARGE_MAX, VOLUME_MIN}};
     return net;
 }
@@ -683,7 +685,7 @@ static inline bool fake_delete_pack(struct fake_net *net, const struct remote_ch
 static inline bool fake_lock(struct fake_net *net, const struct remote_change *c)
 {
     struct fake_row *row = fake_find(net, c->volume ? FAKE_VOLUME : FAKE_CONTAINER, &c->bucket, c->volume ? c->volume : c->pack);
-    if (!row || !net->has_locks || c->until_ms <= net->time_ms) return false;
+    if (!row || c->until_ms <= net->time_ms) return false;
     uint64_t *locked_ms = c->volume ? &row->volume.locked_ms : &row->seal.locked_ms;
     bool complete = c->volume ? row->pushed + 1 == 1u << volume_chunk_cnt(row->volume.code)
                               : row->seal.slots && fake_packs_in(net, row, 1) == row->seal.slots;

@@ -23,7 +23,6 @@ static inline int lock_teardown(void **state)
 static inline int lock_setup(void **state)
 {
     int rc = rig_setup(state);
-    rig.net->has_locks = true;
     rig.sides[RESCUER].options.dir = NULL;
     return rc;
 }

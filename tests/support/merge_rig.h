@@ -1,4 +1,4 @@
-/* merge_rig.h: a bucket of format 2 on the network of space_rig.h, with a model of its objects.  Static
+/* merge_rig.h: a bucket on the network of space_rig.h, with a model of its objects.  Static
  * functions only.
  *
  * The bucket is public unless a test says otherwise, so its bytes can be found on the nodes. */
@@ -45,7 +45,6 @@ static inline struct side *start_bucket(struct bucket_settings settings)
     model_seed = UINT64_C(0x9e3779b97f4a7c15);
     memcpy(settings.name, "test", sizeof "test");
     settings.copies = 3;
-    rig.net->has_locks = settings.format2;
     RIG_OK(side_try_start(s));
     RIG_OK(space_create(s->space, &settings, &s->bucket, NULL, &rig.error));
     side_flush(s);
@@ -56,7 +55,7 @@ static inline struct side *start_bucket(struct bucket_settings settings)
 static inline struct side *start_small(uint64_t keep_ms)
 {
     rig.net->limits = (struct remote_limits){.chunk_max = 4 * MIB, .volume_min = MIB};
-    return start_bucket((struct bucket_settings){.format2 = true, .keep_ms = keep_ms});
+    return start_bucket((struct bucket_settings){.keep_ms = keep_ms});
 }
 
 /* Rent as for chunks of 64 times the size, which those of start_small stand for. */

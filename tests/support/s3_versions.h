@@ -24,7 +24,6 @@ struct id {
 static inline int versions_setup(void **state)
 {
     gw_setup(state);
-    rig.net->has_locks = true;
     rig.net->time_ms = START_MS;
     rig_turn();
     gw_add_key(PLAIN_KEY, (struct s3_scope){.buckets = "*", .write = true});

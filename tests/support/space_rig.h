@@ -5,6 +5,7 @@
 #include "sinks/buckets/stream.h"
 #include "sinks/files/format.h"
 #include "tests/support/fake_remote.h"
+#include "tests/support/format_1.h"
 #include "tests/support/scratch.h"
 
 #include <stdio.h>
@@ -35,7 +36,7 @@ static struct {
 /* If set, it runs before and after each batch. */
 static void (*rig_check)(void);
 
-/* Not 0: rig_setup makes a network whose buckets have format 2, and whose volumes begin at this size. */
+/* Not 0: rig_setup makes a network whose volumes begin at this size. */
 static uint32_t rig_volume_min;
 
 static inline void rig_step(void)
@@ -114,10 +115,7 @@ static inline int rig_setup(void **state)
     (void)state;
     memset(&rig, 0, sizeof rig);
     rig.net = fake_new();
-    if (rig_volume_min) {
-        rig.net->has_locks = true;
-        rig.net->limits.volume_min = rig_volume_min;
-    }
+    if (rig_volume_min) rig.net->limits.volume_min = rig_volume_min;
     rig.dir = scratch_make();
     rig.now_ms = 1000000;
     dsdn_sign_key_from_seed(&rig.key, seed);
@@ -142,10 +140,10 @@ static inline int rig_teardown(void **state)
 
 #define RIG_TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
 
-/* Runs the tests with format 1, and then with format 2. */
-#define RIG_RUN_FORMATS(tests, volume_min)                          \
-    (cmocka_run_group_tests_name("format 1", tests, NULL, NULL) || \
-     (rig_volume_min = (volume_min), cmocka_run_group_tests_name("format 2", tests, NULL, NULL)))
+/* Runs the tests with packs that stay loose, and then with packs that go into volumes. */
+#define RIG_RUN_LAYOUTS(tests, volume_min)                       \
+    (cmocka_run_group_tests_name("loose", tests, NULL, NULL) || \
+     (rig_volume_min = (volume_min), cmocka_run_group_tests_name("volumes", tests, NULL, NULL)))
 
 /* `change` gives the condition. */
 static inline int rig_try_put(struct bucket *b, const char *key, struct dsdn_view bytes, struct bucket_change change, unsigned flags, uint64_t *serial)
@@ -183,6 +181,28 @@ static inline void rig_delete(struct bucket *b, const char *key)
 static inline void side_flush(struct side *s)
 {
     RIG_OK(space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, &rig.error));
+}
+
+/* Makes a bucket what a release before format 2 would have left, and starts the machine again with an empty directory.  The bucket has no
+ * features, no volumes, and a last commit of one leaf. */
+static inline void side_make_format_1(struct side *s, const char *name)
+{
+    struct bucket_id id;
+    uint8_t hash[32];
+    side_flush(s);
+    side_stop(s);
+    scratch_remove(&s->dir);
+    bucket_id_of(&rig.key, name, &id);
+    uint8_t *root = fake_find(rig.net, FAKE_HEAD, &id, 0)->head.root;
+    struct fake_row *row = fake_find(rig.net, FAKE_PACK, &id, bucket_root_pack(root));
+    assert_true(row->pack.size <= DSDN_LEAF_BYTES);
+    const uint32_t len = dsdn_load32(row->blob->bytes + row->pack.size - 4), at = row->pack.size - len;
+    row->pack.size = at + commit_to_format_1(row->blob->bytes + at, len, &rig.key);
+    bucket_root_of(row->pack.id, (struct dsdn_view){row->blob->bytes + at, row->pack.size - at}, root);
+    dsdn_leaf_hash(row->blob->bytes, row->pack.size, hash);
+    dsdn_leaves_root(hash, 1, row->pack.leaf_root);
+    rig_turns((int)rig.net->settle_lag + 1);
+    side_start((int)(s - rig.sides));
 }
 
 /* The content of a small object, until the next call; NULL: there is none. */

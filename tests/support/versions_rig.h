@@ -17,7 +17,6 @@ static inline void rig_set_versioning(struct side *s, enum bucket_versioning sta
 /* The first machine, with a published bucket of format 2. */
 static inline struct side *side_start_with(enum bucket_versioning state)
 {
-    rig.net->has_locks = true;
     struct side *s = side_start(0);
     if (state) rig_set_versioning(s, state);
     side_flush(s);

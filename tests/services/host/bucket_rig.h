@@ -2,6 +2,7 @@
 #ifndef DSDN_TESTS_SERVICES_HOST_BUCKET_RIG_H
 #define DSDN_TESTS_SERVICES_HOST_BUCKET_RIG_H
 
+#include "tests/support/newest.h"
 #include "tests/support/host_says.h"
 #include "tests/support/rent_util.h"
 
@@ -171,7 +172,7 @@ static inline int set_up(void **unused)
     live = true;
     transfer_cnt = 0;
     memset(transfers, 0, sizeof transfers);
-    open_network(3);
+    open_network(NEWEST_MAJOR);
     return 0;
 }
 
@@ -284,6 +285,16 @@ static inline void store_a_file(uint64_t units)
     struct file file;
     gives(OK, rent_pay(&chain, ALICE, SPACE, units));
     file_store(&chain, &file, SPACE, 1, 1);
+}
+
+/* Stores a file whose lease ends with its funds, as if the log had seen its arrears begin.  Returns that time. */
+static inline uint64_t end_of_a_lease_in_arrears(void)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    store_a_file(10 * DAY);
+    unix_ms = T0 + 1000 * (10 * DAY - GRACE + 1);
+    dsdn_lease_edit(s, dsdn_lease_find(s, bucket.owner))->arrears_end_ms = 1;
+    return T0 + 10000 * DAY;
 }
 
 static inline uint64_t renewal_after(uint64_t seconds)

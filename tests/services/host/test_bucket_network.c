@@ -93,9 +93,11 @@ static void each_refusal_has_its_reason(void **unused)
     assert_int_equal(submit_changes(move_to(1)), DSDN_E_USAGE);
     assert_has(error.message, "--coordinator or --join");
     coordinators.cnt = 1;
-    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(1, 0, 0);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(6, 0, 0);
     assert_int_equal(submit_changes(move_to(1)), DSDN_E_USAGE);
-    assert_has(error.message, "protocol 2.0.0");
+    assert_has(error.message, "must upgrade");
+    assert_int_equal(remote_withdraw(remote, key_bytes(&chain, BOB), &units, &error), DSDN_E_USAGE);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL_NEWEST;
     remote_close(remote);
     assert_int_equal(remote_open(&(struct remote_options){.follower = &follower}, &remote, NULL), 0);
     calls = remote_calls(remote);
@@ -158,9 +160,7 @@ static void a_lost_nonce_is_no_error_and_a_rejection_is(void **unused)
 static void a_transaction_expires_before_the_lease_ends(void **unused)
 {
     (void)unused;
-    open_network(2); /* without arrears, the end does not depend on when the log sees them */
-    store_a_file(10 * DAY);
-    uint64_t end_ms = remote_dates(remote).lease_ms;
+    uint64_t end_ms = end_of_a_lease_in_arrears();
     const uint64_t cases[][2] = {{end_ms - 300001, end_ms - 1}, {end_ms - 300000, end_ms - 1}, {end_ms - 1000, end_ms - 1}, {end_ms - 400000, end_ms - 100000}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         open_remote(0, 0);
@@ -189,21 +189,18 @@ static void the_least_balance_is_what_the_log_accepts_an_hour_later(void **unuse
     const uint64_t copies = 3 + 3 * BUCKET_SLOTS, least = copies * (3600 + GRACE), fees = 7 * ROW; /* container, pack and lease */
     const uint64_t cases[][2] = {{fees + least + 2 * COMMIT, least}, {fees + least + 2 * COMMIT + 1, least + 1}, {RICH, copies * (DAY + GRACE)}, {fees + least, least}};
     (void)unused;
-    for (uint8_t version = 2; version <= 3; version++) {
-        open_network(version);
-        set_balance(fees + least - 1);
-        assert_int_equal(submit_changes(pack_of(1, 100, 3)), DSDN_E_INCOMPLETE);
-        assert_has(error.message, "for rent and fees");
-        assert_has(error.message, "send tokens to %s", hex_of(bucket.owner));
-        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-            open_remote(0, 0);
-            set_balance(cases[i][0]);
-            assert_int_equal(submit_changes(pack_of(1, 100, 3)), 0);
-            assert_int_equal(sent_rent(), cases[i][1]);
-        }
-        assert_int_equal(include(), 0);
-        assert_int_equal(chain_balance(&chain, SPACE), 0);
+    set_balance(fees + least - 1);
+    assert_int_equal(submit_changes(pack_of(1, 100, 3)), DSDN_E_INCOMPLETE);
+    assert_has(error.message, "for rent and fees");
+    assert_has(error.message, "send tokens to %s", hex_of(bucket.owner));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        open_remote(0, 0);
+        set_balance(cases[i][0]);
+        assert_int_equal(submit_changes(pack_of(1, 100, 3)), 0);
+        assert_int_equal(sent_rent(), cases[i][1]);
     }
+    assert_int_equal(include(), 0);
+    assert_int_equal(chain_balance(&chain, SPACE), 0);
 }
 
 static void a_write_pays_for_the_days_and_one_more(void **unused)
@@ -227,8 +224,8 @@ static void a_lease_is_renewed_when_a_quarter_is_used(void **unused)
         uint8_t version;
         uint32_t days;
         uint64_t lease, due, paid; /* in the lease at first; left when it is due; left afterwards */
-    } cases[] = {{3, 0, 40 * DAY, 45 * DAY / 2 + GRACE, 31 * DAY + GRACE},
-                 {3, 8, 40 * DAY, 6 * DAY + GRACE, 9 * DAY + GRACE},
+    } cases[] = {{NEWEST_MAJOR, 0, 40 * DAY, 45 * DAY / 2 + GRACE, 31 * DAY + GRACE},
+                 {NEWEST_MAJOR, 8, 40 * DAY, 6 * DAY + GRACE, 9 * DAY + GRACE},
                  {2, 0, 40 * DAY, 45 * DAY / 2, 31 * DAY},
                  {2, 1, 40 * DAY, DAY / 2 + GRACE, 2 * DAY + GRACE}};
     (void)unused;
@@ -312,7 +309,7 @@ static void the_status_says_how_long_the_money_lasts(void **unused)
     assert_int_equal(remote_dates(remote).funded_ms, T0 + 13000 * DAY - 1000);
 
     /* At one commit an hour, the fees use the balance up long before the rent does. */
-    open_network(3);
+    open_network(NEWEST_MAJOR);
     store_a_file(20000 * DAY);
     for (uint8_t hour = 0; hour <= 24; hour++, unix_ms += 3600000) write_changes(pack_of(hour + 1, 1, 1), move_to(hour + 1));
     set_balance(2 * 24 * 4 * ROW); /* a pack has three rows, and the head one */
@@ -327,11 +324,11 @@ static void a_quote_counts_packs_commits_and_copies(void **unused)
     uint64_t rent, fees;
     (void)unused;
     struct remote_quote quote = remote_quote(remote, 0, &(struct bucket_settings){.copies = 1});
-    assert_int_equal(quote.rent, (2 + BUCKET_SLOTS) * (2 * DAY + GRACE));
-    assert_true(quote.fees == 9 * ROW + 2 * COMMIT && quote.spare == 16 * 9 * ROW && quote.days == 30);
-    quote = remote_quote(remote, 256 * MIB, &(struct bucket_settings){.copies = 4}); /* 16 packs and 3 commits */
-    assert_int_equal(quote.rent, 4 * (1024 + 6) * (31 * DAY + GRACE));
-    assert_int_equal(quote.fees, 16 * 6 * ROW + (3 + 2) * 15 * ROW);
+    assert_int_equal(quote.rent, (1 + BUCKET_SLOTS) * (2 * DAY + GRACE));
+    assert_true(quote.fees == 5 * ROW + 2 * COMMIT && quote.spare == 16 * 9 * ROW && quote.days == 30);
+    quote = remote_quote(remote, 256 * MIB, &(struct bucket_settings){.copies = 4}); /* a volume and a commit */
+    assert_int_equal(quote.rent, 4 * (1024 + 1) * (31 * DAY + GRACE));
+    assert_int_equal(quote.fees, (6 + 1 + 6 + 2) * ROW + 2 * 15 * ROW);
     calls->prices(calls->self, MIB, 3, &rent, &fees);
     assert_true(rent == 12 * DAY && fees == 5 * ROW);
     calls->prices(calls->self, 1, 1, &rent, &fees);
@@ -340,8 +337,8 @@ static void a_quote_counts_packs_commits_and_copies(void **unused)
 
 static void new_data_must_be_affordable_for_half_of_the_days(void **unused)
 {
-    const uint64_t cases[][2] = {{0, 9 * ROW + (2 + BUCKET_SLOTS) * (DAY + GRACE)},
-                                 {256 * MIB, (16 * 3 + 3 * 9) * ROW + (1024 + 6) * (15 * DAY + GRACE)}};
+    const uint64_t cases[][2] = {{0, 8 * ROW + (1 + BUCKET_SLOTS) * (DAY + GRACE)},
+                                 {256 * MIB, (8 + 3 + 1) * ROW + (1024 + 1) * (15 * DAY + GRACE)}};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         set_balance(cases[i][1]);

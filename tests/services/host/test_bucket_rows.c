@@ -3,6 +3,7 @@
 #include "roles/generator/generator.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
+#include "roles/protocol.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/light/private.h"
 #include "sinks/buckets/volume_brief.h"
@@ -113,7 +114,7 @@ static void open_world(uint64_t volumes, uint32_t pieces)
 {
     memset(&w, 0, sizeof w);
     struct dsdn_genesis genesis;
-    assert_int_equal(dsdn_generator_genesis_at(1, DSDN_PROTOCOL(6, 0, 0), &genesis, NULL), 0);
+    assert_int_equal(dsdn_generator_genesis_at(1, DSDN_PROTOCOL_NEWEST, &genesis, NULL), 0);
     assert_int_equal(dsdn_engine_new(&dsdn_catalogue, NULL, &w.engine, NULL), 0);
     assert_int_equal(dsdn_engine_genesis(w.engine, genesis.bytes, genesis.len, NULL), 0);
     dsdn_genesis_free(&genesis);

@@ -29,9 +29,7 @@ static void a_pack_that_awaits_removal_counts_as_deleted(void **unused)
 static void a_lease_that_has_ended_does_not_shorten_a_transaction(void **unused)
 {
     (void)unused;
-    open_network(2);
-    store_a_file(10 * DAY);
-    unix_ms = remote_dates(remote).lease_ms;
+    unix_ms = end_of_a_lease_in_arrears();
     assert_int_equal(submit_changes(move_to(1)), 0);
     assert_int_equal(sent_bundle().valid_until, unix_ms + 300000);
 }

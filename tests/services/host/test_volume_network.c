@@ -484,7 +484,7 @@ static void expect_true_quote(struct volume_code code)
 {
     enum { VOLUMES = 3, VOLUME_SIZE = 96 * MIB };
     const struct bucket_settings settings = {
-        .format2 = true, .copies = 3, .features = {.erasure = {code.k, code.m}, .volume_size = VOLUME_SIZE}};
+        .copies = 3, .features = {.erasure = {code.k, code.m}, .volume_size = VOLUME_SIZE}};
     const struct remote_quote quote = remote_quote(remote, (uint64_t)VOLUMES * VOLUME_SIZE, &settings);
     struct volume_chunk chunks[VOLUME_PIECES_MAX];
     struct dsdn_lease_now lease;
@@ -520,7 +520,7 @@ static void a_quote_pays_for_every_piece_of_a_code(void **unused)
 
 static void tokens_for_accepted_locks_pay_for_no_new_data_or_lock(void **unused)
 {
-    const struct bucket_settings settings = {.format2 = true, .copies = 3};
+    const struct bucket_settings settings = {.copies = 3};
     (void)unused;
     assert_int_equal(calls->afford(calls->self, 1, &settings, &error), 0);
     calls->reserve(calls->self, RICH - 1);

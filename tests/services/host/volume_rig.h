@@ -250,7 +250,7 @@ static inline void place_chunks(void)
 
 static inline void open_nodes(void)
 {
-    open_network(6);
+    open_network(NEWEST_MAJOR);
     struct dsdn_state *s = chain_state(&chain);
     for (int i = 0; i < HOSTS; i++) {
         int person = i < NODES ? NODE_0 + i : SPACE + i;

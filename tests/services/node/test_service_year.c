@@ -680,7 +680,6 @@ static size_t count_locked(struct hosted *h)
 static void the_log_locks_snapshots_whichever_node_took_them(void **unused)
 {
     (void)unused;
-    t.net->has_locks = true;
     t.ticks = DSDN_DAY_MS;
     launch();
     struct hosted *h = service_on(find(SERVICE_SERVING));

@@ -28,9 +28,10 @@ static int setup(void **state)
 {
     gw_setup(state);
     ASK(200, "", "PUT /old");
-    ASK(204, "", "DELETE /test");
-    rig.net->has_locks = true; /* new buckets have format 2 */
-    ASK(200, "", "PUT /test");
+    gw_stop();
+    side_make_format_1(side_start(0), "old");
+    side_stop(&rig.sides[0]);
+    gw_start();
     SEND(200, "", "secret", "PUT /test/k");
     SEND(200, "", "hello", "PUT /test/a/k\ncontent-type:text/html\nx-amz-tagging:s=1&t=open%%20door");
     gw_add_key(MANAGER, (struct s3_scope){.buckets = "test", .write = true});
@@ -116,12 +117,8 @@ static void what_was_private_does_not_turn_public(void **state)
 {
     (void)state;
     ASK(400, "put-public-access-block", "PUT /old/k" PUBLIC);
-    struct bucket *old;
+    ASK(200, "", "PUT /old/converts");
     side_flush(&rig.sides[0]);
-    RIG_OK(space_find(gw.options.space, "old", &old, &rig.error));
-    RIG_OK(bucket_configure(old, BUCKET_SET_FORMAT2, &(struct bucket_settings){.format2 = true}, NULL,
-                            &rig.error));
-    bucket_release(old);
     ASK(400, "put-public-access-block", "PUT /old/k" PUBLIC);
     restart();
     ASK(400, "put-public-access-block", "PUT /old/k" PUBLIC);

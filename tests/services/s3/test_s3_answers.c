@@ -40,6 +40,15 @@ INSTEAD(uint64_t, clock_time, (void))
     return 1000000000000;
 }
 
+/* A write is never dated before the log. */
+static int setup_in_the_past(void **state)
+{
+    gw_setup(state);
+    rig.net->time_ms = clock_time() - 86400000;
+    rig_turn();
+    return 0;
+}
+
 /* A request that ends with "=" gets the upload's ID.  `answer` is a pattern, with A(x) for <A>x</A>. */
 static const struct step {
     const char *operation, *request, *body;
@@ -288,7 +297,7 @@ static void cors_rules_are_limited_in_their_stored_form(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        GW_TEST(each_operation_has_its_headers_and_elements),
+        cmocka_unit_test_setup_teardown(each_operation_has_its_headers_and_elements, setup_in_the_past, gw_teardown),
         GW_TEST(uploads_of_the_same_millisecond_have_different_ids),
         GW_TEST(lists_of_words_match_only_single_words),
         GW_TEST(cors_rules_are_limited_in_their_stored_form),

@@ -285,7 +285,7 @@ static void what_is_not_implemented_changes_nothing(void **state)
     (void)state;
     SEND(200, "", "hello", "PUT /test/k");
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) ASK(501, "NotImplemented", "%s", requests[i]);
-    ASK(400, "AccessControlListNotSupported", "PUT /test/k\nx-amz-acl:public-read");
+    ASK(400, "AccessControlListNotSupported", "PUT /test/k\nx-amz-acl:public-read-write");
     ASK(400, "InvalidArgument", "DELETE /test/k?versionId=1");
     ASK(400, "", "GET /test/%%ffctags");
     ASK(400, "", "PUT /test/k\nx-amz-copy-source:test/%%ffctags");

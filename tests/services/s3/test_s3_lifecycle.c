@@ -189,6 +189,7 @@ static void save_keys(void)
 static int setup(void **state)
 {
     rig_setup(state);
+    rig.net->time_ms = NOW_MS - DAY_MS; /* a write is never dated before the log */
     memset(&gw, 0, sizeof gw);
     RIG_OK(loop_open(&gw.loop, &rig.error));
     RIG_OK(workers_new(1, loop_wake, &gw.loop, &gw.options.jobs, &rig.error));

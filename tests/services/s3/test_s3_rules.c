@@ -455,7 +455,7 @@ static void parameters_and_headers_are_checked(void **state)
         {200, "", "PUT /test/k?x-id=CopyObject\nx-amz-copy-source:test/k\nx-amz-storage-class:STANDARD"},
         {200, "encryption: AES256", "PUT /test/new\nx-amz-server-side-encryption:AES256"},
         {400, "InvalidRequest", "PUT /public/new\nx-amz-server-side-encryption:AES256"},
-        {501, "NotImplemented", "PUT /other\nx-amz-bucket-object-lock-enabled:true"},
+        {200, "Location: /locked", "PUT /locked\nx-amz-bucket-object-lock-enabled:true"},
         {200, "Location: /other", "PUT /other\nx-amz-bucket-object-lock-enabled:False"},
     };
     (void)state;

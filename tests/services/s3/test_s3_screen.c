@@ -248,6 +248,10 @@ static void a_public_bucket_takes_nothing_private(void **state)
     ASK(200, "AllUsers", "GET /public/k?acl");
     snprintf(acl, sizeof acl, "%s", gw.body);
     SEND(200, "", acl, "PUT /public/k?acl");
+    gw_stop();
+    side_make_format_1(side_start(0), "test");
+    side_stop(&rig.sides[0]);
+    gw_start();
     SEND(501, "only ACL is private", acl, "PUT /test/k?acl");
     ASK(200, "", "GET /test/k?acl");
     snprintf(acl, sizeof acl, "%s", gw.body);

@@ -1,9 +1,10 @@
-/* Buckets and a spool of format 1, kept in tests/released/buckets-1, can be read, verified and written to.
+/* Buckets and a spool of format 1, kept in tests/released/buckets-1, can be read and verified, and are converted when they are written to.
  *
  * DSDN_WRITE_FIXTURE=DIR writes such a fixture with this build.  That is for a new format; a stored one is never written again.  Set
  * DSDN_ENTROPY too, or the tests would draw the same pack ids again. */
 #include "tests/support/s3_rig.h"
 
+#include "sinks/buckets/configuration.h"
 #include "sinks/buckets/history.h"
 #include "sinks/buckets/upkeep.h"
 
@@ -134,12 +135,13 @@ static void write_fixture(void **state)
 
 /* ---- reading it ---- */
 
-static void open_fixture(bool with_spool)
+static void open_fixture(bool with_spool, uint64_t protocol)
 {
     const struct path dir = {DSDN_SOURCE_DIR "/tests/released/buckets-1"}, network = sub(&dir, "network.zst"), spool = sub(&dir, "writer");
     gw_stop();
     fake_free(rig.net);
     rig.net = fake_new();
+    rig.net->protocol = protocol;
     load_network(&network);
     scratch_remove(&rig.sides[0].dir);
     if (with_spool) copy_dir(&spool, &rig.sides[0].dir);
@@ -194,7 +196,7 @@ static void test_stored_buckets_open(void **state)
 {
     static const uint8_t ciphers[] = {DSDN_FILE_XCHACHA, DSDN_FILE_AES, DSDN_FILE_PLAIN};
     (void)state;
-    open_fixture(false);
+    open_fixture(false, DSDN_PROTOCOL_NEWEST);
     for (int i = 0; i < 3; i++) {
         expect_objects(buckets[i]);
         expect_history(buckets[i], ciphers[i]);
@@ -207,7 +209,7 @@ static void test_stored_buckets_open(void **state)
 static void test_a_stored_spool_is_published(void **state)
 {
     (void)state;
-    open_fixture(true);
+    open_fixture(true, DSDN_PROTOCOL_NEWEST);
     for (int round = 0; round < 2; round++) { /* from the spool, and then from the network alone */
         ASK(200, "\r\n\r\nfourth", "GET /test/versions");
         ASK(404, "NoSuchKey", "GET /aes/empty");
@@ -220,9 +222,110 @@ static void test_a_stored_spool_is_published(void **state)
     }
 }
 
+/* ---- converting it ---- */
+
+static bool has_format_1(const char *name)
+{
+    struct bucket *b;
+    RIG_OK(space_find(rig.sides[0].space, name, &b, &rig.error));
+    bool format1 = bucket_settings(b)->format1;
+    assert_true(bucket_began_in_format_1(b));
+    bucket_release(b);
+    return format1;
+}
+
+static void test_an_outdated_network_is_only_read_and_the_spool_waits(void **state)
+{
+    struct upkeep_report report;
+    struct side *s = &rig.sides[0];
+    (void)state;
+    open_fixture(true, DSDN_PROTOCOL(2, 0, 0));
+    expect_objects("test");
+    ASK(200, "\r\n\r\nfourth", "GET /test/versions");
+    SEND(400, "must upgrade to", "fifth", "PUT /test/versions");
+    ASK(400, "must upgrade to", "DELETE /test/versions");
+    ASK(400, "must upgrade to", "PUT /new");
+    ASK(400, "must upgrade to", "POST /test/parts?uploads");
+    assert_int_equal(space_upkeep(s->space, "public", UPKEEP_COMPACT, &report, NULL), DSDN_E_USAGE);
+    assert_int_equal(space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, NULL), DSDN_E_USAGE);
+    rig_turns(100);
+    assert_true(!rig.net->count.submits && has_format_1("test"));
+    rig.net->protocol = DSDN_PROTOCOL_NEWEST;
+    side_flush(s);
+    assert_true(!has_format_1("test") && !has_format_1("aes") && !has_format_1("unpublished") && has_format_1("public"));
+}
+
+/* The spool converts two buckets, and upkeep the third.  One call is a step of the space or a batch of the log.  True: all is done. */
+static bool advance_conversion(struct side *s, int step)
+{
+    struct upkeep_report report;
+    if (step % 3 == 2) fake_turn(rig.net);
+    rig.now_ms += rig.net->turn_ms;
+    (void)fake_serve(rig.net);
+    (void)space_step(s->space, rig.now_ms, rig.net->time_ms);
+    int rc = space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, &rig.error);
+    if (!rc) rc = space_upkeep(s->space, "public", UPKEEP_MERGE, &report, &rig.error);
+    if (rc && rc != DSDN_E_AGAIN) fail_msg("%s", rig.error.message);
+    return !rc;
+}
+
+/* The next run gets the directory as it is now, without what closing the space would add. */
+static void kill_and_start(struct side *s, uint32_t rolled_back)
+{
+    const struct path left = sub(&rig.dir, "left");
+    copy_dir(&s->dir, &left);
+    gw_stop();
+    scratch_remove(&s->dir);
+    assert_int_equal(rename(left.text, s->dir.text), 0);
+    if (rolled_back) fake_rollback(rig.net, rolled_back);
+    gw_start();
+}
+
+static void expect_converted(const char *name, const char *latest)
+{
+    struct bucket_history history = {0};
+    const struct bucket_past *snapshot;
+    struct bucket *b;
+    assert_false(has_format_1(name));
+    RIG_OK(space_find(rig.sides[0].space, name, &b, &rig.error));
+    rig_expect(b, "versions", latest);
+    rig_expect(b, "many/0699", "many/0699");
+    RIG_OK(bucket_history_read(b, &history, &rig.error));
+    RIG_OK(bucket_history_named(&history, "early", &snapshot, &rig.error));
+    expect_past(b, snapshot, "first", "first");
+    expect_past(b, &history.commits[history.commit_cnt - 3], "second", NULL);
+    bucket_history_free(&history);
+    bucket_release(b);
+}
+
+static void test_a_conversion_survives_a_kill_at_any_step(void **state)
+{
+    struct side *s = &rig.sides[0];
+    bool done = false;
+    (void)state;
+    for (int steps = 0; !done; steps++) {
+        open_fixture(true, DSDN_PROTOCOL_NEWEST);
+        rig.net->settle_lag = 1000;
+        for (int i = 0; i < steps && !done; i++) done = advance_conversion(s, i);
+        kill_and_start(s, steps % 2 ? 2 : 0);
+        for (int i = 0; !advance_conversion(s, i); i++) assert_true(i < 1000);
+        gw_stop();
+        scratch_remove(&s->dir);
+        gw_start();
+        expect_converted("test", "fourth");
+        expect_converted("aes", "third");
+        expect_converted("public", "third");
+        ASK(404, "NoSuchKey", "GET /aes/empty");
+        ASK(200, "\r\n\r\nonly in the spool", "GET /unpublished/note");
+        assert_int_equal(rig.net->count.deletes + fake_volume_cnt(rig.net, NULL, NULL, NULL), 0); /* no data has moved */
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {GW_TEST(test_stored_buckets_open), GW_TEST(test_a_stored_spool_is_published)};
+    const struct CMUnitTest tests[] = {GW_TEST(test_stored_buckets_open), GW_TEST(test_a_stored_spool_is_published),
+                                       GW_TEST(test_an_outdated_network_is_only_read_and_the_spool_waits),
+                                       GW_TEST(test_a_conversion_survives_a_kill_at_any_step)};
     const struct CMUnitTest writing[] = {GW_TEST(write_fixture)};
     for (size_t i = 0; i < sizeof pattern; i++) pattern[i] = (uint8_t)(i % 251);
     return getenv("DSDN_WRITE_FIXTURE") ? cmocka_run_group_tests(writing, NULL, NULL) : cmocka_run_group_tests(tests, NULL, NULL);

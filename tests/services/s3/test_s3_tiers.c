@@ -10,7 +10,6 @@ static struct bucket *start_with(uint8_t tier)
 {
     struct bucket *b;
     gw_stop();
-    rig.net->has_locks = true;
     rig.sides[0].options.commit_every_ms = DAY_MS;
     gw.options.ack = S3_ACK_SPOOL;
     gw.options.defaults.copies = tier_copies(tier);

@@ -12,8 +12,6 @@
 static void versioning_is_configured(void **state)
 {
     (void)state;
-    SEND(409, "dsdn bucket upgrade test", VERSIONING("Enabled"), "PUT /test?versioning");
-    SEND(409, "dsdn bucket upgrade test", LOCK_RULE(""), "PUT /test?object-lock");
     SEND(400, "MalformedXML", VERSIONING("enabled"), "PUT /ver?versioning");
     SEND(
         501, "MFA",
