@@ -4,7 +4,8 @@
  *     HOME/backups/BUCKET.stopped   the same after --stop, until a backup has taken it out of the bucket
  *     HOME/backups/BUCKET.runs-N    a record with only the runs that this home knows in space N (writer.h)
  *
- * Release 0.2.0 left BUCKET.paths, and the options in the timer's script.  The first use turns them into a plan. */
+ * Release 0.2.0 left BUCKET.paths, and the options in the timer's script.  The first use turns them into a
+ * plan. */
 #ifndef DSDN_CLIENT_BACKUP_HOME_H
 #define DSDN_CLIENT_BACKUP_HOME_H
 
