@@ -70,6 +70,13 @@ plan 0 wide.py hashed.txt
 requires 'one==1 --hash=sha256:00'
 says "$(realpath p) #" plan/requirements-1.txt
 
+printf 'one\n' | tee p/mixed.txt | iconv -t UTF-16LE >appended && cat appended >>p/mixed.txt
+plan 1 wide.py mixed.txt
+says "mixed.txt: line 2 has a zero byte" err
+printf 'one\ncaf\xe9\n' >p/mixed.txt
+plan 1 wide.py mixed.txt
+says "mixed.txt: line 2 is not valid UTF-8" err
+
 rm p/more/base.txt
 plan 1 wide.py
 says "more/base.txt: No such file" err

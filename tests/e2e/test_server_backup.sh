@@ -1,5 +1,5 @@
 #!/bin/bash
-# `dsdn backup` on real nodes: what it keeps, its snapshots, sources that fail, and its schedule; and the settings of format 2.
+# `dsdn backup` on real nodes: what it keeps, its snapshots, sources that fail, and its schedule; and the settings of a bucket.
 # usage: test_server_backup.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh

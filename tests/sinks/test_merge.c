@@ -1,4 +1,4 @@
-/* The upkeep of a bucket of format 2: what is merged, and when the old chunks go. */
+/* The upkeep of a bucket: what is merged, and when the old chunks go. */
 #include "tests/support/bucket_invariants.h"
 #include "tests/support/merge_rig.h"
 

@@ -1,4 +1,4 @@
-/* A bucket of format 2 after long use: its chunks, its size and the traffic stay bounded. */
+/* A bucket after long use: its chunks, its size and the traffic stay bounded. */
 #include "tests/support/merge_rig.h"
 
 #include "tests/support/scale.h"

@@ -1,5 +1,5 @@
 /* link: --wrap=statvfs */
-/* Rounds of upkeep in format 2: what they look up, download and take of the disk, and their lifecycle rules.
+/* Rounds of upkeep: what they look up, download and take of the disk, and their lifecycle rules.
  */
 #include "tests/support/merge_rig.h"
 

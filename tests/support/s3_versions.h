@@ -1,4 +1,4 @@
-/* s3_versions.h: s3_rig.h with the bucket "ver" of format 2, and a key without the admin right.  The log's
+/* s3_versions.h: s3_rig.h with the bucket "ver", and a key without the admin right.  The log's
  * time is far ahead of the clock, so it alone dates the writes. */
 #ifndef DSDN_TESTS_SUPPORT_S3_VERSIONS_H
 #define DSDN_TESTS_SUPPORT_S3_VERSIONS_H

@@ -14,7 +14,7 @@ static inline void rig_set_versioning(struct side *s, enum bucket_versioning sta
     RIG_OK(bucket_configure(s->bucket, BUCKET_SET_VERSIONING, &settings, NULL, &rig.error));
 }
 
-/* The first machine, with a published bucket of format 2. */
+/* The first machine, with a published bucket. */
 static inline struct side *side_start_with(enum bucket_versioning state)
 {
     struct side *s = side_start(0);
