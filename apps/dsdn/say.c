@@ -7,6 +7,7 @@
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "sinks/files/output.h"
 #include "sinks/publish/draft.h"
 #include "sinks/safety/safety.h"
@@ -80,7 +81,7 @@ static int check_safety(const struct options *o, const struct dsdn_genesis *give
 static int parse_events(const struct options *o, const struct dsdn_genesis *genesis, const uint8_t *author,
                         struct dsdn_view text, struct dsdn_draft *d, struct dsdn_error *error)
 {
-    uint64_t version = DSDN_PROTOCOL(1, 0, 0);
+    uint64_t version = DSDN_PROTOCOL_NEWEST;
     *d = (struct dsdn_draft){.catalogue = catalogue_loaded(0) ? catalogue_loaded(0) : &dsdn_catalogue,
                              .nonce = own.nonce, .valid_until = own.valid_until};
     if (genesis) {

@@ -10,6 +10,7 @@
 #include "client/wallet/history.h"
 #include "roles/dsdn.h"
 #include "roles/fixture/fixture.h"
+#include "tests/support/newest.h"
 #include "tests/support/scratch.h"
 #include "views/explorer/explorer.h"
 
@@ -63,7 +64,8 @@ static void begin_with(uint64_t clock_step_ms, uint64_t rent)
     t.story = fopen(sub(&t.dir, "story.txt").text, "w");
     t.nonce = 0;
     t.pruned_before_ms = 0;
-    say("title tiers\nwhy tiers\nprotocol 6.0.0\nlevel 2\nkeys olga oscar n1 n2 n3 n4 n5\nhashes tls film\ntree part size=2000");
+    say("title tiers\nwhy tiers\nprotocol %d.0.0\nlevel 2\nkeys olga oscar n1 n2 n3 n4 n5\nhashes tls film\ntree part size=2000",
+        NEWEST_MAJOR);
     say("parameter ring_wait_ms 0\nparameter stake_min_reguler 0\nparameter row_fee 0\nparameter leave_ms %lu",
         DAY);
     say("parameter clock_step_ms %lu\nparameter storage_price %u", clock_step_ms, COPY_RENT * 30 * 4096);

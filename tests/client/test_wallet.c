@@ -408,6 +408,17 @@ static void advisory_votes(void **unused)
     says(w.text, "abstain on proposal 1");
 }
 
+static void an_outdated_network_refuses_already_the_plan(void **unused)
+{
+    (void)unused;
+    DOES(ALICE, DELEGATE, "one", "300");
+    dsdn_sys_head_edit(chain_state(&w.chain), 0)->version = DSDN_PROTOCOL(6, 0, 0);
+    dsdn_state_settle(chain_state(&w.chain));
+    REFUSES(ALICE, UNDELEGATE, "one", "50", "must upgrade");
+    REFUSES(VALIDATOR, COMMISSION, NULL, "1", "must upgrade");
+    DOES(ALICE, PAY, address(CAROL), "1");
+}
+
 /* ---- history ---- */
 
 static void transactions_are_found(void **unused)
@@ -853,6 +864,7 @@ int main(void)
         TEST(the_history_includes_the_loss_on_unbonding_tokens),
         TEST(stake_and_jail),
         TEST(advisory_votes),
+        TEST(an_outdated_network_refuses_already_the_plan),
         TEST(transactions_are_found),
         TEST(invoices_have_the_prices_of_their_time),
         TEST(invoices_bill_each_cost_to_its_payer_only),

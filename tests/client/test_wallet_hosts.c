@@ -5,6 +5,7 @@
 
 #include "client/wallet/hosts.h"
 #include "roles/committee/queries.h"
+#include "roles/protocol.h"
 #include "sinks/validator/release.h"
 #include "tests/support/listed_util.h"
 
@@ -30,6 +31,7 @@ static int open_network(void **unused)
     chain_set(&c, "stake_min_validator", 1000 * TOKEN);
     chain_set(&c, "unbonding_ms", 1000 * (int64_t)EPOCH);
     struct dsdn_state *s = chain_state(&c);
+    dsdn_sys_head_edit(s, 0)->version = DSDN_PROTOCOL_NEWEST;
     for (int v = V0; v <= V3; v++) {
         const uint8_t position[6] = {[5] = (uint8_t)(v - V0)};
         assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_quorum_member], 1, NULL), 0);

@@ -54,7 +54,7 @@ refuses 1 "must vest over at least" "${init[@]}" --profile computechain --accoun
 refuses 1 "has no pool" "${init[@]}" --profile testnet --account "${key[bob]}=5,pool=team" -o no
 refuses 1 "more than supply_cap" "${init[@]}" --profile testnet --faucet "${key[bob]}" --parameter reward_pool=50000000000000001 -o no
 refuses 1 "only a network with --profile" "${init[@]}" --feature-level 1 --account "${key[bob]}=rest" -o no
-refuses 1 "protocol version 4" "${init[@]}" --profile testnet --protocol 3.0.0 -o no
+refuses 1 "a new network needs protocol" "${init[@]}" --profile testnet --protocol 3.0.0 -o no
 
 # ---- the example of release 0.1.0, with two validators ----
 mkdir mocha && cd mocha || exit 1
