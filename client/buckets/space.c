@@ -5,6 +5,7 @@
 #include "client/buckets/space_as.h"
 #include "client/buckets/space_rent.h"
 #include "client/light.h"
+#include "client/money/rent.h"
 #include "client/servers.h"
 #include "client/trail.h"
 #include "log/external_key.h"
@@ -115,8 +116,7 @@ static int choose_key(struct client_space *s, char server[SERVER_NAME_MAX + 1], 
 static int open_remote(struct client_space *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
-    bool plans = (s->options.writes || s->options.plans) && !s->options.only_flushes;
-    int rc = agent_begin_light(a, plans ? AGENT_PLANS : AGENT_READS, error);
+    int rc = agent_begin_light(a, s->options.plans && !s->options.writes ? AGENT_PLANS : AGENT_READS, error);
     if (rc) return rc;
     s->loop->begun = true;
     if (s->options.writes && (rc = light_check_writing(&a->follower, error))) return rc;
@@ -172,6 +172,15 @@ static int await_current_log(struct client_space *s, struct dsdn_error *error)
     return rc;
 }
 
+/* A timer's backup or sync may be all that pays the rent, so it does that before it is refused.  A flush goes on. */
+static int keep_alive_until_upgrade(struct client_space *s, struct dsdn_error *error)
+{
+    if (s->options.only_flushes) return client_space_renew(s, error);
+    const bool is_due = client_rent_top_up(s->client, s->key.public_key, s->options.days);
+    const int rc = is_due ? client_space_keep_alive(s, error) : DSDN_OK;
+    return rc ? rc : agent_require_full(s->client, error);
+}
+
 static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const struct client_space_options *options, struct client_space **space,
                          struct dsdn_error *error)
 {
@@ -198,7 +207,7 @@ static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const 
     if (!rc) rc = open_space(s, error);
     if (!rc) rc = client_space_turn(s, error);
     if (!rc && options->nodes_only) rc = await_current_log(s, error);
-    if (!rc && options->writes && agent_is_outdated(a)) rc = client_space_renew(s, error); /* the flush may be refused */
+    if (!rc && options->writes && agent_is_outdated(a)) rc = keep_alive_until_upgrade(s, error);
     if (!rc && options->writes) rc = client_space_flush_gateway(s, error);
     if (rc)
         client_space_close(s);

@@ -83,6 +83,8 @@ ends 0 dsdn bucket fund 5
 ! is_paid_for 390 || fail "the rent needs no renewal"
 ends 0 dsdn bucket flush --days 400 --force --home other
 is_paid_for 390 || fail "the rent was not renewed"
+is_outdated dsdn sync first dsdn://files --days 500 --home other
+is_paid_for 490 || fail "a refused sync has not paid the rent"
 
 launch s3 dsdn-s3 --data user/s3 --poll 50 --listen 127.0.0.1:23130
 await s3 objects/key >out 2>err || { fail "the gateway: $(tail -3 s3.err)"; exit 1; }
