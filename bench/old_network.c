@@ -190,7 +190,8 @@ static int write_log(struct network *n, const struct options *o, struct dsdn_err
     const char *usual = o->step_ms <= QUIET_STEP_MAX_MS ? "quiet" : "idle";
     const struct dsdn_shape_options shape = {
         .shape = o->shape ? o->shape : usual, .seed = SEED, .events = o->events, .primary = &primary, .emit = on_batch, .self = n,
-        .committee = o->committee || o->protocol, .protocol = DSDN_PROTOCOL(o->protocol, 0, 0),
+        .committee = o->committee || o->protocol,
+        .protocol = o->committee || o->protocol ? DSDN_PROTOCOL(o->protocol, 0, 0) : DSDN_SHAPE_PROTOCOL,
         .fork_window = o->step_ms > MAINNET_STEP_MS ? FORK_WINDOW_MS / o->step_ms + 1 : 0};
     dsdn_shape_sequencer(SEED, &n->key);
     int rc = dsdn_shape_genesis(&shape, &n->genesis, error);

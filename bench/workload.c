@@ -335,8 +335,7 @@ int workload_network(uint64_t seed, uint64_t events, uint32_t signed_percent, co
     struct sink s = {.store = NULL};
     struct dsdn_store_options options = {.write = true};
     struct dsdn_generator_options generator = {
-        .seed = seed, .events = events, .signed_percent = signed_percent, .emit = take_generated, .self = &s,
-        .protocol = dsdn_catalogue.version};
+        .seed = seed, .events = events, .signed_percent = signed_percent, .emit = take_generated, .self = &s};
     int rc = dsdn_generator_genesis_of(&generator, &genesis, error);
     if (rc) return rc;
     rc = dsdn_store_create(dir, &options, (struct dsdn_view){genesis.bytes, genesis.len}, genesis.hash, NULL,

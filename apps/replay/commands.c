@@ -71,7 +71,7 @@ const struct cli_command replay_commands[] = {
      .run = command_serve},
     {"generate", COMMAND_GENERATE, 0, 0, "generate --seed N --events N -o ARCHIVE|DIR/ [options]",
      "Generates a log of random, realistic events.  The same arguments produce the same bytes.\n"
-     "For measurements, use --shape: it has the protocol, fees, signatures and batch sizes of a real network.",
+     "For measurements, use --shape: it has the fees, signatures and batch sizes of a real network.",
      .run = command_audit},
     {"import", COMMAND_IMPORT, 1, 1, "import BENCHFILE -o ARCHIVE|DIR/ [options]",
      "Converts a neutral bench file to a log.  `export` restores the file byte for byte.",

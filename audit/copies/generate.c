@@ -52,19 +52,20 @@ int audit_generate(const struct audit_options *o, struct dsdn_error *error)
                                           .events = o->events,
                                           .signed_percent = o->signatures == SIGNED_NONE ? DSDN_GENERATE_SIGNED_DEFAULT : (uint32_t)o->signatures,
                                           .families = DSDN_GENERATE_ALL,
-                                          .protocol = DSDN_PROTOCOL(1, 0, 0),
+                                          .protocol = catalogue_default()->version,
                                           .events_per_batch = (uint32_t)o->per_batch,
                                           .emit = emit,
                                           .self = &g};
     if (!o->output || !o->events || o->seed == SEED_NONE)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "generate requires --seed N, --events N and -o ARCHIVE or -o DIR/");
-    const struct dsdn_shape_options shape = {.shape = o->shape, .seed = o->seed, .events = o->events, .emit = emit, .self = &g};
-    if (o->shape && (o->protocol || o->families || o->per_batch || o->signatures != SIGNED_NONE))
-        return dsdn_fail(error, DSDN_E_USAGE, "--shape cannot be combined with --protocol, --families, --signed or --events-per-batch");
+    if (o->shape && (o->families || o->per_batch || o->signatures != SIGNED_NONE))
+        return dsdn_fail(error, DSDN_E_USAGE, "--shape cannot be combined with --families, --signed or --events-per-batch");
     if (o->protocol && !dsdn_typed_protocol(o->protocol, &make.protocol))
         return dsdn_fail(error, DSDN_E_USAGE, "--protocol expects a version such as 2.0.0, not \"%.40s\"",
                          o->protocol);
+    const struct dsdn_shape_options shape = {
+        .shape = o->shape, .seed = o->seed, .events = o->events, .protocol = make.protocol, .emit = emit, .self = &g};
     int rc = dsdn_catalogue_version(catalogue_default(), make.protocol, error);
     if (!rc && o->families) rc = dsdn_generator_families(o->families, &make.families, error);
     if (!rc) rc = o->shape ? dsdn_shape_genesis(&shape, &genesis, error) : dsdn_generator_genesis_of(&make, &genesis, error);

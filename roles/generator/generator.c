@@ -1,5 +1,6 @@
 #include "roles/generator/generator.h"
 
+#include "roles/dsdn.h"
 #include "roles/generator/model.h"
 
 #include <stdlib.h>
@@ -213,7 +214,7 @@ static int options_check(struct dsdn_generator_options *o, struct dsdn_error *er
 {
     if (!o->families) o->families = DSDN_GENERATE_ALL;
     if (!o->events_per_batch) o->events_per_batch = DSDN_GENERATE_BATCH_DEFAULT;
-    if (!o->protocol) o->protocol = DSDN_PROTOCOL(1, 0, 0);
+    if (!o->protocol) o->protocol = dsdn_catalogue.version;
     if (o->families & (DSDN_GENERATE_PAID | DSDN_GENERATE_INCOME) && o->protocol < DSDN_PROTOCOL(2, 0, 0))
         return dsdn_fail(error, DSDN_E_USAGE, "the families paid and income need protocol version 2.0.0");
     if (o->families & DSDN_GENERATE_INCOME && (o->families != DSDN_GENERATE_INCOME || !o->signed_percent))

@@ -80,7 +80,7 @@ struct dsdn_generator_options {
      * since it would be false. */
     int (*root)(void *self, uint64_t sequence, uint8_t root[32], struct dsdn_error *error);
     void *self;
-    uint64_t protocol; /* DSDN_PROTOCOL(...) that the catalogue knows; 0: 1.0.0 */
+    uint64_t protocol; /* DSDN_PROTOCOL(...) that the catalogue knows; 0: the newest */
 };
 
 /* dsdn_generator_families reads "node,chunk,system,upgrade,chain,audit,fallback,committee,paid,income" (any of
@@ -91,7 +91,7 @@ int dsdn_generator_families(const char *list, uint32_t *families, struct dsdn_er
  * it. */
 int dsdn_generator_genesis(uint64_t seed, struct dsdn_genesis *genesis, struct dsdn_error *error);
 
-/* dsdn_generator_genesis_at is the same for networks that begin with another protocol version than 1.0.0. */
+/* dsdn_generator_genesis_at is the same for networks that begin with another protocol version than the newest. */
 int dsdn_generator_genesis_at(uint64_t seed, uint64_t protocol, struct dsdn_genesis *genesis,
                               struct dsdn_error *error);
 

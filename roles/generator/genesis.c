@@ -1,4 +1,5 @@
 /* genesis.c: the genesis of generated networks. */
+#include "roles/dsdn.h"
 #include "roles/generator/model.h"
 
 #include <stdlib.h>
@@ -117,7 +118,7 @@ static void put_allocations(uint64_t seed, uint64_t protocol, uint8_t out[ALLOCA
 
 int dsdn_generator_genesis(uint64_t seed, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
-    return dsdn_generator_genesis_at(seed, DSDN_PROTOCOL(1, 0, 0), genesis, error);
+    return dsdn_generator_genesis_at(seed, 0, genesis, error);
 }
 
 int dsdn_generator_genesis_at(uint64_t seed, uint64_t protocol, struct dsdn_genesis *genesis,
@@ -130,7 +131,7 @@ int dsdn_generator_genesis_at(uint64_t seed, uint64_t protocol, struct dsdn_gene
 int dsdn_generator_genesis_of(const struct dsdn_generator_options *options, struct dsdn_genesis *genesis,
                               struct dsdn_error *error)
 {
-    uint64_t seed = options->seed, protocol = options->protocol ? options->protocol : DSDN_PROTOCOL(1, 0, 0);
+    uint64_t seed = options->seed, protocol = options->protocol ? options->protocol : dsdn_catalogue.version;
     bool paid = options->families & (DSDN_GENERATE_PAID | DSDN_GENERATE_INCOME);
     static const uint8_t zero[32];
     struct dsdn_sign_key key, coordinator;

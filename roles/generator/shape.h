@@ -8,7 +8,7 @@
  *     quiet   12     15 an hour               2 (60 % are empty)     0.9                   550
  *     busy    6      32 users without pause   30                     0.3                   410
  *
- * With `committee`, it is a public network of the newest protocol, with the parameters of the profile mainnet.  Four validators report
+ * With `committee`, it is a public network with the parameters of the profile mainnet.  Four validators report
  * in every window, and their coordinators make a new key for the sequencer every six hours.
  *
  * The same options and the same headers of the primary give the same bytes.  All keys follow from the seed. */
@@ -18,7 +18,7 @@
 #include "log/batch.h"
 #include "roles/generator/generator.h"
 
-#define DSDN_SHAPE_PROTOCOL DSDN_PROTOCOL(5, 0, 0) /* without `committee`; the roots of these logs are released */
+#define DSDN_SHAPE_PROTOCOL DSDN_PROTOCOL(5, 0, 0) /* the oldest that has shapes, and that of the published measurements */
 
 /* The DA layer on which the log is published. */
 struct dsdn_shape_primary {
@@ -39,7 +39,7 @@ struct dsdn_shape_options {
     int (*emit)(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *error);
     void *self; /* for both functions */
     bool committee;
-    uint64_t protocol;    /* with a committee: 6.0.0 or later; 0: the newest */
+    uint64_t protocol;    /* DSDN_SHAPE_PROTOCOL or later, and with a committee 6.0.0; 0: the newest */
     uint64_t fork_window; /* with a committee: heights until a batch is final; 0: the default */
 };
 

@@ -140,6 +140,7 @@ int dsdn_shape_genesis(const struct dsdn_shape_options *o, struct dsdn_genesis *
     uint8_t allocations[(SHAPE_USERS_MAX + SHAPE_NODES_MAX + SHAPE_VALIDATORS_MAX) * ALLOCATION_LEN] = {0};
     int rc = shape_find(o->shape, &shape, error);
     if (rc) return rc;
+    if (shape_protocol(o) < DSDN_SHAPE_PROTOCOL) return dsdn_fail(error, DSDN_E_USAGE, "--shape needs protocol 5.0.0 or later");
     put_public_key(o->seed, KEY_COORDINATOR, 0, sequencer);
     for (uint32_t i = 0; i < validator_cnt; i++) put_public_key(o->seed, KEY_VALIDATOR, i, quorum[i]);
     qsort(quorum, validator_cnt, 32, compare_keys);

@@ -24,7 +24,7 @@ int shape_find(const char *name, const struct shape **shape, struct dsdn_error *
 
 static inline uint64_t shape_protocol(const struct dsdn_shape_options *o)
 {
-    return !o->committee ? DSDN_SHAPE_PROTOCOL : o->protocol ? o->protocol : dsdn_catalogue.version;
+    return o->protocol ? o->protocol : dsdn_catalogue.version;
 }
 
 static inline uint32_t shape_validators(const struct dsdn_shape_options *o)

@@ -31,11 +31,6 @@ find README.md scripts/demo docs -type f \( -name '*.md' -o -name '*.1' -o -name
     match($0, /(--protocol[ =]|DSDN_PROTOCOL=)[0-9]+\.[0-9]+\.[0-9]+|^protocol +[0-9]+\.[0-9]+\.[0-9]+$/) {
         named = substr($0, RSTART, RLENGTH); sub(/.*[ =]/, "", named)
         if (named != newest) report("this example uses protocol " named)
-        story = 0
     }
-    /dsdn-replay generate -/ && !/--protocol|--shape/ { report("without --protocol this log has protocol 1.0.0") }
-    /story\.txt <</ { story = 1 }
-    /^catalogue / && $2 != "dsdn" { story = 0 } # a ledger numbers its own rules
-    story && /^batch/ { report("without a line `protocol` this story has protocol 1.0.0"); story = 0 }
     END { exit bad }' {} + || failed=1
 exit $failed

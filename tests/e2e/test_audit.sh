@@ -137,33 +137,35 @@ says '    status             Active'
 says '  (was '
 "$replay" why log.dsdn --table node --key "$node" | head -c 1 | grep -q '{' || fail "why gives no JSON to a pipe"
 
+# This log is known to have each refusal that is explained below.
+run 0 generate --protocol 1.0.0 --seed 11 --events 6000 --events-per-batch 50 -o refusals.dsdn
 # refused OUTCOME TYPE: the place of the first such event.
 refused() {
-    "$replay" inspect log.dsdn --where "outcome == $1 && type == $2" --format ndjson |
+    "$replay" inspect refusals.dsdn --where "outcome == $1 && type == $2" --format ndjson |
         sed -n '1s/.*"seq":"\([0-9]*\)","bundle":\([0-9]*\),"event":\([0-9]*\),.*/\1.\2.\3/p'
 }
 
 # ---- why an event was refused: the fact in the way, and the event that made it, without which it is applied
 place=$(refused CONFLICT ObjectDeclared)
-run 0 why log.dsdn --event "$place" --format story
+run 0 why refusals.dsdn --event "$place" --format story
 says 'blocked by'
 says '  ObjectDeclared by '
 says '    owner '
 verdict 'rejected with CONFLICT: it would have been applied without event [0-9.]+'
 maker=$(sed -n 's/^verdict: .*without event \([0-9.]*\)$/\1/p' out)
-run 0 why log.dsdn --event "$place"
+run 0 why refusals.dsdn --event "$place"
 says "\"since\":\"$maker\""
 [ "$(jq -r '.. | .made_by? // empty | "\(.seq).\(.bundle).\(.event)"' out)" = "$maker" ] || fail "made_by is not event $maker: $(cat out)"
-run 0 whatif log.dsdn --without "$maker"
+run 0 whatif refusals.dsdn --without "$maker"
 says "$place ObjectDeclared: OK, not CONFLICT"
-place=$("$replay" inspect log.dsdn --where 'code == STATUS_TRANSITION' | sed -n '2s/ .*//p')
-run 0 why log.dsdn --event "$place" --format story
+place=$("$replay" inspect refusals.dsdn --where 'code == STATUS_TRANSITION' | sed -n '2s/ .*//p')
+run 0 why refusals.dsdn --event "$place" --format story
 verdict 'rejected with PRECONDITION:STATUS_TRANSITION: status of the node is Active since event'
-place=$("$replay" inspect log.dsdn --where 'code == CHUNK_UNKNOWN' | sed -n '2s/ .*//p')
-run 0 why log.dsdn --event "$place" --format story
+place=$("$replay" inspect refusals.dsdn --where 'code == CHUNK_UNKNOWN' | sed -n '2s/ .*//p')
+run 0 why refusals.dsdn --event "$place" --format story
 says 'missing: chunk '
 place=$(refused DUPLICATE ObjectDeclared)
-run 0 why log.dsdn --event "$place" --format story
+run 0 why refusals.dsdn --event "$place" --format story
 verdict 'rejected with DUPLICATE: transaction [0-9.]+ of the same author already used nonce'
 run 0 why log.dsdn --event 0.0.0 --format story
 verdict applied:

@@ -22,7 +22,7 @@ story() {
     cat >"$1/story.txt" <<S
 title  A node
 why    Names are what people write.
-level  1
+level  0
 keys   olga node1
 hashes tls
 batch name=one

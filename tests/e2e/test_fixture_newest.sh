@@ -9,7 +9,7 @@ root=$(realpath "$(dirname "$0")/../..") bin=$(realpath "$1") work=$(in_memory)
 trap clean_up EXIT
 cd "$work" || exit 1
 export PATH=$bin:$PATH HOME=$work
-newest=$(sed -n 's/^ *\.version = DSDN_PROTOCOL(\([0-9]*\), 0, 0),$/\1.0.0/p' "$root/roles/dsdn.c")
+newest=$(sed -n 's/^#define DSDN_PROTOCOL_NEWEST *DSDN_PROTOCOL(\([0-9]*\), 0, 0)$/\1.0.0/p' "$root/roles/protocol.h")
 
 story() { # FOLDER LINE...: the first of them is line 3
     mkdir -p "$1"
@@ -17,13 +17,21 @@ story() { # FOLDER LINE...: the first of them is line 3
     printf '%s\n' 'title t' 'why w' "${@:2}" >"$1/story.txt"
 }
 recorded() { story "$@" && ends 0 dsdn-replay fixture record "$1"; }
+# A story that has an expect.txt and no `protocol` line, as earlier releases recorded them.
+released() { story "$@" && : >"$1/expect.txt" && ends 0 dsdn-replay fixture bless "$1"; }
 lacks() { ! grep -qF -- "$1" "$2" || fail "\"$1\" in $2: $(head -c 600 "$2")"; }
 
 # ---- the tenth way.  From 2.0.0 on, a transfer to a new account costs a row fee.
 accounts=('level 1' 'keys ann bob' 'account ann 10')
 pays=(batch '  bundle author=ann nonce=1' '    event Transfer {"to": "$bob", "amount": 1}' 'expect account $bob {"balance": "1t"}')
-recorded old "${accounts[@]}" "${pays[@]}"
-says "no \`protocol\` line, so it tests protocol 1.0.0; to test the newest, add \`protocol $newest\`" err
+story fresh "${accounts[@]}" 'parameter row_fee 0' "${pays[@]}"
+ends 0 dsdn-replay fixture record fresh
+says "added \`protocol $newest\`" err
+[ "$(sed -n 3p fresh/story.txt)" = "protocol $newest" ] || fail "a new story: $(cat fresh/story.txt)"
+ends 0 dsdn-replay fixture check --newest fresh
+says '9 ways'
+
+released old "${accounts[@]}" "${pays[@]}"
 lacks protocol old/story.txt
 ends 0 dsdn-replay fixture check old
 says '9 ways'
@@ -33,7 +41,7 @@ says "under protocol $newest: line 8: Transfer gives PRECONDITION/FEE_ABOVE_MAX"
 ends 3 dsdn-replay fixture coverage --newest old
 refuses 1 'works only with' dsdn-replay fixture bless --newest old
 
-recorded mended "${accounts[@]}" 'since 2.0.0 parameter row_fee 0' "${pays[@]}"
+released mended "${accounts[@]}" 'since 2.0.0 parameter row_fee 0' "${pays[@]}"
 ends 0 dsdn-replay fixture check mended old
 says 'mended has lines that only --newest plays, such as line 6 of story.txt'
 says 'verdict: 2 stories passed, 1 with lines that only --newest plays'
@@ -113,7 +121,7 @@ refuses 4 "ends under protocol 3.0.0, but it tests $newest" dsdn-replay fixture 
 
 # ---- a superseded story must fail under the newest protocol, and its successor must pass
 superseded() { # SUCCESSOR [LINE]
-    recorded gone "superseded by $1: row fees" "${accounts[@]}" "${2:-}" "${pays[@]}"
+    released gone "superseded by $1: row fees" "${accounts[@]}" "${2:-}" "${pays[@]}"
 }
 for successor in new mended; do
     superseded $successor

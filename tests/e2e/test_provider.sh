@@ -42,7 +42,7 @@ coordinator=''
 
 ends 0 dsdn-coordinator sample --shape busy --events 500 --da "$da" --token-file token.write -o genesis.json
 says "\"version_major\": $(newest_major)," own.json
-says '"version_major": 5,' genesis.json # the last released protocol, so that benchmarks can compare with that release
+says "\"version_major\": $(newest_major)," genesis.json
 call devnet.Produce '[300]' >/dev/null
 reading=(--genesis genesis.json --token-file token.read)
 ends 0 dsdn-replay --verify "celestia:$url" "${reading[@]}" --json

@@ -182,7 +182,8 @@ sharded declared --shards 1
 sharded declared --shards 3 --checkpoints declared-points
 # Without the false declarations about batch 2, every task passes and only the merge can find the lie.
 mkdir earlier && grep -v SEQUENCE_AHEAD "$tests/../../replay-fixtures/checkpoint-declared/story.txt" >earlier/story.txt
-succeeds dsdn-replay fixture record earlier
+: >earlier/expect.txt # it keeps the protocol of that story, whose checkpoints are used below
+succeeds dsdn-replay fixture bless earlier
 succeeds dsdn-replay export earlier --to seq:2 -o earlier.dsdn
 plain 3 "$work/earlier.dsdn"
 sharded earlier.dsdn --shards 3 --checkpoints declared-points

@@ -262,7 +262,7 @@ static void a_minimized_story_keeps_only_what_its_failure_needs(void **unused)
     }
     spew(file.text, (const uint8_t *)story, sizeof story - 1);
     assert_int_equal(dsdn_fixture_minimize(&dsdn_catalogue, directory.text, &out, NULL), DSDN_OK);
-    assert_string_equal(out.bytes, "title t\nwhy w\nkeys olga node1 node2\nbatch\n" FAILING "\n");
+    assert_string_equal(out.bytes, "title t\nwhy w\nprotocol 1.0.0\nkeys olga node1 node2\nbatch\n" FAILING "\n");
     dsdn_text_free(&out);
     scratch_remove(&directory);
 }

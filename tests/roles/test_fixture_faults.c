@@ -25,6 +25,7 @@ static int set_up(void **state)
     memcpy(reducers, catalogue.reducers, catalogue.events->event_cnt * sizeof *reducers);
     catalogue.reducers = reducers;
     folder = scratch_make();
+    mark_as_recorded(&folder);
     return 0;
 }
 

@@ -271,7 +271,8 @@ static struct dsdn_text report_of(const char *recorded, const char *changed)
     spew(file.text, (const uint8_t *)recorded, strlen(recorded));
     assert_int_equal(dsdn_fixture_check(&dsdn_catalogue, directory.text, NULL, &result, &error), DSDN_E_NOT_FOUND);
     assert_non_null(strstr(error.message, "run `record`"));
-    assert_int_equal(dsdn_fixture_record(&dsdn_catalogue, directory.text, false, &error), 0);
+    mark_as_recorded(&directory);
+    assert_int_equal(dsdn_fixture_record(&dsdn_catalogue, directory.text, true, &error), 0);
     spew(file.text, (const uint8_t *)changed, strlen(changed));
     dsdn_text_init(&report, DSDN_FIXTURE_MAX, 0);
     assert_int_equal(dsdn_fixture_check(&dsdn_catalogue, directory.text, &report, &result, &error), DSDN_E_ROOT);

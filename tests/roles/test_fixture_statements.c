@@ -26,7 +26,8 @@ static struct dsdn_fixture_result checked(const char *story)
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_fixture_result result = {.ways = 0};
     spew(sub(&directory, "story.txt").text, (const uint8_t *)story, strlen(story));
-    int rc = dsdn_fixture_record(&dsdn_catalogue, directory.text, false, &error);
+    mark_as_recorded(&directory);
+    int rc = dsdn_fixture_record(&dsdn_catalogue, directory.text, true, &error);
     if (!rc) rc = dsdn_fixture_check(&dsdn_catalogue, directory.text, NULL, &result, &error);
     scratch_remove(&directory);
     if (rc) fail_msg("%s", error.message);

@@ -107,10 +107,7 @@ static struct sink *generate(struct dsdn_generator_options o, bool apply, bool s
     struct dsdn_engine_options options = {.hash_seed = 5};
     s->apply = apply, s->split = split;
     dsdn_sha256_init(&s->sum);
-    if (o.protocol)
-        must(dsdn_generator_genesis_of(&o, &s->genesis, &error));
-    else
-        must(dsdn_generator_genesis(o.seed, &s->genesis, &error));
+    must(dsdn_generator_genesis_of(&o, &s->genesis, &error));
     must(dsdn_engine_new(&dsdn_catalogue, &options, &s->engine, &error));
     must(dsdn_engine_genesis(s->engine, s->genesis.bytes, s->genesis.len, &error));
     s->builder = dsdn_batch_builder_new();
@@ -130,7 +127,7 @@ static void sink_free(struct sink *s)
     free(s);
 }
 
-static const uint64_t version_2 = DSDN_PROTOCOL(2, 0, 0), version_3 = DSDN_PROTOCOL(3, 0, 0);
+static const uint64_t version_1 = DSDN_PROTOCOL(1, 0, 0), version_2 = DSDN_PROTOCOL(2, 0, 0), version_3 = DSDN_PROTOCOL(3, 0, 0);
 
 static void test_generator_repeats(void **unused)
 {
@@ -140,7 +137,7 @@ static void test_generator_repeats(void **unused)
     sink_free(generate(o, false, false, a));
     sink_free(generate(o, false, false, b));
     assert_memory_equal(a, b, 32);
-    o.protocol = DSDN_PROTOCOL(1, 0, 0); /* what it is without */
+    o.protocol = dsdn_catalogue.version; /* what it is without */
     sink_free(generate(o, false, false, b));
     assert_memory_equal(a, b, 32);
     o.protocol = version_2;
@@ -203,7 +200,7 @@ static void generated_logs(uint64_t protocol)
 static void test_generated_logs(void **unused)
 {
     (void)unused;
-    generated_logs(0);
+    generated_logs(version_1);
     generated_logs(version_2);
 }
 
@@ -264,7 +261,7 @@ static void everything_happens(uint64_t protocol, uint32_t families)
 static void test_everything_happens(void **unused)
 {
     (void)unused;
-    everything_happens(0, 0);
+    everything_happens(version_1, 0);
     everything_happens(version_2, DSDN_GENERATE_ALL | DSDN_GENERATE_PAID);
     everything_happens(version_3, DSDN_GENERATE_ALL | DSDN_GENERATE_PAID);
 }
@@ -334,7 +331,7 @@ static void cuts_do_not_matter(uint64_t protocol)
 static void test_cuts_do_not_matter(void **unused)
 {
     (void)unused;
-    cuts_do_not_matter(0);
+    cuts_do_not_matter(version_1);
     cuts_do_not_matter(version_2);
 }
 
@@ -350,7 +347,7 @@ static void test_generator_usage(void **unused)
     assert_int_equal(dsdn_generator_families("", &mask, &error), DSDN_E_USAGE);
     const struct dsdn_generator_options bad[] = {
         {.events = 1, .signed_percent = 101, .emit = sink_emit},
-        {.events = 1, .families = 256, .emit = sink_emit},
+        {.events = 1, .families = DSDN_GENERATE_PAID, .protocol = DSDN_PROTOCOL(1, 0, 0), .emit = sink_emit},
         {.events = 1, .families = DSDN_GENERATE_SYSTEM, .signed_percent = 10, .emit = sink_emit},
         {.events = 1, .families = DSDN_GENERATE_UPGRADE, .emit = sink_emit},
         {.events = 1, .families = DSDN_GENERATE_CHAIN | DSDN_GENERATE_AUDIT, .emit = sink_emit},

@@ -197,7 +197,7 @@ static void test_one_table_more(void **state)
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_genesis genesis;
     struct pair p = {.catalogue = {&dsdn_catalogue, grown_make(&grown, &dsdn_catalogue)}};
-    done(dsdn_generator_genesis(3, &genesis, &error), &error);
+    done(dsdn_generator_genesis_at(3, DSDN_PROTOCOL(1, 0, 0), &genesis, &error), &error);
     p.genesis = (struct dsdn_view){genesis.bytes, genesis.len};
     for (int i = 0; i < 2; i++) {
         done(dsdn_engine_new(p.catalogue[i], NULL, &p.engine[i], &error), &error);
@@ -205,7 +205,8 @@ static void test_one_table_more(void **state)
     }
     assert_same_roots(&p, &error);
     struct dsdn_generator_options log = {
-        .seed = 3, .events = 3000, .signed_percent = 10, .events_per_batch = 250, .emit = apply, .self = &p};
+        .seed = 3, .events = 3000, .signed_percent = 10, .events_per_batch = 250, .emit = apply, .self = &p,
+        .protocol = DSDN_PROTOCOL(1, 0, 0)}; /* the upgrade from this one follows */
     done(dsdn_generate(&log, &error), &error);
     assert_exchangeable(&p);
     for (int i = 0; i < 2; i++) { /* as after an activation, which changes no other row */

@@ -30,12 +30,20 @@ static inline void compile_good(struct dsdn_story *s, const char *text)
     if (compile(s, text, &error)) fail_msg("%s", error.message);
 }
 
+/* A story that is blessed after this keeps protocol 1.0.0 unless it names another, as those of earlier releases do. */
+static inline void mark_as_recorded(const struct path *directory)
+{
+    const struct path expected = sub(directory, "expect.txt");
+    if (access(expected.text, F_OK) != 0) spew(expected.text, (const uint8_t *)"", 0);
+}
+
 /* Records the story in a folder and checks it; returns what the check says. */
 static inline int record_and_check(const struct path *directory, const char *story, struct dsdn_error *error)
 {
     struct dsdn_fixture_result result;
     struct path file = sub(directory, "story.txt");
     spew(file.text, (const uint8_t *)story, strlen(story));
+    mark_as_recorded(directory);
     int rc = dsdn_fixture_record(&dsdn_catalogue, directory->text, true, error);
     return rc ? rc : dsdn_fixture_check(&dsdn_catalogue, directory->text, NULL, &result, error);
 }

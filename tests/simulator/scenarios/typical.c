@@ -74,7 +74,8 @@ static void compare_with_generator(const struct load *load, const struct tally *
 {
     struct tally made = {.batches = 0};
     struct dsdn_genesis its;
-    const struct dsdn_shape_options options = {.shape = load->shape, .seed = 1, .events = real->events, .emit = count, .self = &made};
+    const struct dsdn_shape_options options = {.shape = load->shape, .seed = 1, .events = real->events, .emit = count, .self = &made,
+                                               .protocol = DSDN_SHAPE_PROTOCOL};
     SIM_CHECK(!dsdn_shape_generate(&options, NULL) && !dsdn_shape_genesis(&options, &its, NULL), "the generator failed");
     compare("events per batch", (double)made.events / (double)made.batches, (double)real->events / (double)real->batches);
     compare("signatures per event", (double)made.signatures / (double)made.events, (double)real->signatures / (double)real->events);
