@@ -61,10 +61,8 @@ static const char *space_before(const char *name)
 
 static void choose_command(struct parse *p, const struct cli_command *command)
 {
-    struct cli_command widened = *command;
-    if (widened.bit & p->cli->alike) widened.bit |= p->cli->alike;
     p->command = command;
-    p->rows = cli_rows_of(p->cli, &widened);
+    p->rows = cli_rows_of(p->cli, command);
 }
 
 static void *field_of(const struct parse *p, const struct cli_option *o)
@@ -253,7 +251,7 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
     int rc = DSDN_OK;
     CLI_EACH(o, p->rows) {
         bool *given = &p->given[cli_row_index(&p->rows, o)];
-        if (rc || !o->variable || *given || !cli_takes(p->cli, p->command, o)) continue;
+        if (rc || !o->variable || *given) continue;
         const char *value = environment ? getenv(o->variable) : file_value(p, file, o->variable);
         const char *found = env_file_found(file);
         if ((environment || file) && strcmp(o->variable, FALLBACK_VARIABLE) == 0) value = fallback_value(p, file, value);
@@ -441,7 +439,7 @@ static void command_first(const struct parse *p, int argc, char **argv)
     argv[1] = name;
 }
 
-/* Completes the options from the environment, and warns about those that will have no effect. */
+/* Completes the options from the environment, and refuses those that would have no effect. */
 static int finish(struct parse *p)
 {
     bool typed[CLI_ROWS_MAX];
@@ -450,8 +448,7 @@ static int finish(struct parse *p)
     if (rc) return rc;
     CLI_EACH(o, p->rows)
         if (o->kind == CLI_FLAG && !*(const bool *)field_of(p, o)) p->given[cli_row_index(&p->rows, o)] = false;
-    cli_warn_unused(&(struct cli_usage){p->cli, p->command, p->arguments, &p->rows, typed, p->given}, stderr);
-    return DSDN_OK;
+    return cli_refuse_unused(&(struct cli_usage){p->cli, p->command, p->arguments, &p->rows, typed, p->given}, p->error);
 }
 
 /* The command of a line that names none: the first one, or cli.implied if the line has an option that only that one takes. */

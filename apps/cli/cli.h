@@ -128,8 +128,6 @@ struct cli {
     const struct cli_option *options;   /* ends with a NULL name */
     const struct cli_scope *scopes;     /* ends with NULL options; may be NULL */
     const struct cli_alias *aliases;    /* ends with a NULL alias; may be NULL */
-    /* Bits of commands that accept each other's options, with a warning that they have no effect. */
-    uint64_t alike;
     /* The file with the program's settings, in the form of an environment file; it may not exist.  NULL:
      * none. */
     const char *(*settings)(const void *options);
@@ -159,6 +157,10 @@ int cli_run(const struct cli *cli, int argc, char **argv, void *options, struct 
  * argv. */
 int cli_parse(const struct cli *cli, int argc, char **argv, void *options, const struct cli_command **command,
               struct cli_arguments *arguments, bool *helped, struct dsdn_error *error);
+
+/* For an effect that no cli_scope can tell from the command line: the name, without dashes, of one of these options that
+ * was typed, as opposed to set by a variable or a file.  They have their dashes, and spaces between them.  NULL: none was. */
+const char *cli_first_typed(const char *options);
 
 /* cli_number reads decimal digits and nothing else. */
 bool cli_number(const char *text, uint64_t *number);

@@ -17,7 +17,7 @@ void daemon_announce(const char *line);
 #define HOST_AT(field)     offsetof(struct host_options, field)
 #define DAEMON_DEFAULTS(dir) \
     {.data = (dir), .log_format = "text", .poll_ms = 1000, .keep_log_days = KEEP_LOG_UNSET, .control = &control_sockets, \
-     .announce = daemon_announce}
+     .announce = daemon_announce, .first_typed = cli_first_typed}
 
 /* Rows of an option table: how to reach Celestia and whom to trust; and the log output. */
 #define DAEMON_DA_OPTIONS(commands) DAEMON_DA_OPTIONS_OF(commands, commands)

@@ -40,39 +40,45 @@ static bool any_present(const struct cli_usage *u, const char *words)
     return u->arguments->cnt && ((*words >= 'A' && *words <= 'Z') || arguments_listed(words, u->arguments));
 }
 
-static void warn(const struct cli_usage *u, const struct cli_option *option, const char *relation,
-                 const char *words, FILE *out)
+static int refuse(const struct cli_option *option, const char *relation, const char *words, struct dsdn_error *error)
 {
-    fprintf(out, "%s: warning: --%s has no effect %s `", u->cli->program, option->name, relation);
-    for (; *words && words[1] != '!'; words++)
+    char list[sizeof error->message];
+    size_t len = 0;
+    for (; *words && words[1] != '!' && len + sizeof "` or `" < sizeof list; words++)
         if (*words == ' ')
-            fputs("` or `", out);
+            len = (size_t)(stpcpy(list + len, "` or `") - list);
         else
-            fputc(*words == '+' ? ' ' : *words, out);
-    fputs("`\n", out);
+            list[len++] = *words == '+' ? ' ' : *words;
+    return dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect %s `%.*s`; leave it out", option->name, relation, (int)len, list);
 }
 
-static void check(const struct cli_usage *u, const struct cli_option *option, FILE *out)
+static int check(const struct cli_usage *u, const struct cli_option *option, struct dsdn_error *error)
 {
     const struct cli_command *command = u->command;
-    if (!cli_takes(u->cli, command, option)) {
-        warn(u, option, "with", *command->name ? command->name : u->cli->program, out);
-        return;
-    }
     for (const struct cli_scope *s = command->scopes ? command->scopes : u->cli->scopes; s && s->options; s++) {
         if (!(command->scopes || s->commands & command->bit) || !option_listed(s->options, option)) continue;
-        if (s->only_with && !any_present(u, s->only_with))
-            warn(u, option, "without", s->only_with, out);
-        else if (s->not_with && any_present(u, s->not_with))
-            warn(u, option, "with", s->not_with, out);
-        else
-            continue;
-        return;
+        if (s->only_with && !any_present(u, s->only_with)) return refuse(option, "without", s->only_with, error);
+        if (s->not_with && any_present(u, s->not_with)) return refuse(option, "with", s->not_with, error);
     }
+    return DSDN_OK;
 }
 
-void cli_warn_unused(const struct cli_usage *usage, FILE *out)
+/* The options of the last command line. */
+static struct cli_rows typed;
+
+int cli_refuse_unused(const struct cli_usage *usage, struct dsdn_error *error)
 {
+    int rc = DSDN_OK;
+    typed.cnt = 0;
     for (size_t i = 0; i < usage->rows->cnt; i++)
-        if (usage->typed[i]) check(usage, usage->rows->items[i], out);
+        if (usage->typed[i]) typed.items[typed.cnt++] = usage->rows->items[i];
+    for (size_t i = 0; i < typed.cnt && !rc; i++) rc = check(usage, typed.items[i], error);
+    return rc;
+}
+
+const char *cli_first_typed(const char *options)
+{
+    for (size_t i = 0; i < typed.cnt; i++)
+        if (option_listed(options, typed.items[i])) return typed.items[i]->name;
+    return NULL;
 }

@@ -691,6 +691,5 @@ const struct cli coordinator_cli = {
     .scopes = scopes,
     .implied = "serve",
     .finds_env_file = true,
-    .alike = RUN | INIT | SAMPLE | ESTIMATE,
     .prepare = prepare,
 };

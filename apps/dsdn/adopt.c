@@ -1,12 +1,11 @@
 /* adopt.c: `node adopt`. */
 #include "apps/dsdn/session.h"
 
+#include "apps/cli/confirm.h"
 #include "client/operator/operator.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
 #include "views/tokens.h"
-
-#include <unistd.h>
 
 /* The user must see it before confirming, also with --json. */
 static void print_plan(const struct adopt_node *nodes, uint32_t cnt, const struct dsdn_price *price)
@@ -26,21 +25,11 @@ static void print_plan(const struct adopt_node *nodes, uint32_t cnt, const struc
         report_line(r, spoken("stake and fees take up to %s of your %s tokens"), cli_tokens_text(price->amount, tokens), cli_tokens_text(price->balance, balance));
 }
 
-/* Scripts of earlier releases pass no --yes, and a stake can be withdrawn, so without a terminal it only warns. */
 static int confirm(const struct options *o, const struct dsdn_price *price, struct dsdn_error *error)
 {
-    char answer[16], tokens[CLI_TOKENS_LEN];
     if (o->yes || o->force || !price->amount) return DSDN_OK;
     (void)fflush(stdout);
-    if (!isatty(STDIN_FILENO)) {
-        report_line(&(struct report){.out = stderr},
-                    spoken("warning: using up to %s tokens without asking, because there is no terminal; --yes confirms that, and --dry-run only shows it"),
-                    cli_tokens_text(price->amount, tokens));
-        return DSDN_OK;
-    }
-    (void)fputs(spoken("Continue? [y/N] "), stderr);
-    if (fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y')) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was done");
+    return cli_ask(spoken("Continue? [y/N] "), error);
 }
 
 static void print_status(const struct dsdn_state *s, const uint8_t node[32])

@@ -64,9 +64,9 @@ static int import_file(const struct options *o, const struct arweave_import *job
     uint8_t readers[32 * CLI_LIST_MAX], object[32];
     char hex[65];
     int rc = options_for_put(o, NULL, readers, &put, error);
+    if (!rc) rc = refuse_unused("--force", "folders and buckets", error);
     if (rc) return rc;
     put.name = name;
-    say_unused("--force", o->force, spoken("folders and buckets"));
     rc = session_open(&s, o, error);
     if (!rc) rc = open_server(job->server, s.client, error);
     if (rc || (rc = arweave_import_file(job, put, object, error))) return session_close(&s, rc);

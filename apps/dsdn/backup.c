@@ -173,7 +173,7 @@ static int read_arguments(struct backup *b, const struct options *o, struct dsdn
  * plan and the bucket have the rest. */
 static int count_omitted(const struct backup *b, const char *word)
 {
-    static const char *const flags[] = {"--nightly", "--force", "--json", "--no-lock", "--no-exclude", "--check", "--daily", "--accept", "--"};
+    static const char *const flags[] = {"--nightly", "--force", "--json", "--no-lock", "--no-exclude", "--check", "--daily", "--accept", "--yes", "-y", "--"};
     static const char *const valued[] = {"--lock", "--keep", "--exclude", "--exclude-from", "--days", "--drop", "--with",
                                          "--copies", "--erasure", "--tier", "--home"}; /* the script names that in full */
     size_t len = strcspn(word, "=");
@@ -423,13 +423,31 @@ static int prepare(struct backup *b, const struct options *o, struct dsdn_error 
     return backup_prepare(&b->job, error);
 }
 
+static bool is_in_plan(const struct backup_plan *plan, const char *path)
+{
+    for (size_t i = 0; i < plan->paths.cnt; i++)
+        if (strcmp(plan->paths.items[i], path) == 0) return true;
+    return false;
+}
+
+/* Whoever made the plan has agreed to the locks of its paths, so its timer needs no --yes. */
+static bool is_agreed(const struct backup *b)
+{
+    const struct backup_plan *run = &b->job.run, *plan = &b->home.plan;
+    if (own.plan) return true;
+    if (own.nightly || run->lock_s > plan->lock_s) return false;
+    for (size_t i = 0; i < run->paths.cnt; i++)
+        if (!is_in_plan(plan, run->paths.items[i])) return false;
+    return true;
+}
+
 static int back_up(struct backup *b, const struct options *o, struct dsdn_error *error)
 {
     struct visit *v = &b->visit;
     int rc = prepare(b, o, error);
     if (!rc && b->job.kind != BACKUP_ONCE) tell_plan(b, &b->job.run);
     if (!rc) rc = check_bucket(b, error);
-    if (!rc) lock_asks(&v->session);
+    if (!rc && b->job.run.lock_s && !is_agreed(b)) rc = lock_asks(&v->session, error);
     if (!rc && b->job.run.lock_s) backup_prepay_briefly(v->space);
     if (!rc && b->job.run.lock_s && !v->place.bucket) rc = agree_to_first(b, error);
     if (!rc) rc = backup_run(&b->job, error);

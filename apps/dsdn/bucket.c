@@ -394,30 +394,6 @@ static int read_arguments(struct call *c, const struct action *action, const str
     return address_parse("the reader", key, c->settings.readers[0], error);
 }
 
-/* An unused option draws only a warning, which comes too late if it was meant to limit a deletion or a lock. */
-static int check_limits_apply(const struct options *o, const char *action, struct dsdn_error *error)
-{
-    bool restores = !strcmp(action, "restore"), locks = !strcmp(action, "snapshot") && o->lock;
-    const char *mode = o->bucket.lock_mode;
-    const struct {
-        const char *name;
-        bool unused;
-    } limits[] = {{"--exclude", o->excludes.cnt != 0},
-                  {"--exclude-from", o->exclude_from != NULL},
-                  {"--at", o->at && !restores},
-                  {"--before", own.recover.before != NULL},
-                  {"--keep", o->keep && strcmp(o->keep, "0") != 0 && !locks},
-                  {"--versions", own.recover.versions},
-                  {"--list", own.recover.list},
-                  {"--lock-mode", mode && strcasecmp(mode, "compliance") != 0}};
-    if (!restores && !locks && strcmp(action, "purge") != 0 && strcmp(action, "delete") != 0) return DSDN_OK;
-    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
-        if (limits[i].unused)
-            return dsdn_fail(error, DSDN_E_USAGE, "nothing was done, because %s cannot limit what `bucket %s` does; leave it out to go ahead",
-                             limits[i].name, action);
-    return DSDN_OK;
-}
-
 /* It reopens the space.  A bucket whose record cannot be read names no node to ask, and must stay deletable. */
 static int check_service_saved(struct call *c, const struct deploy_options *service, const struct client_space_options *how,
                                struct dsdn_error *error)
@@ -436,7 +412,6 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
 {
     struct call c = {.options = options};
     const struct action *action = actions;
-    if (check_limits_apply(options, arguments->items[0], error)) return DSDN_E_USAGE;
     if (!strcmp(arguments->items[0], "lock"))
         return dsdn_fail(error, DSDN_E_USAGE, "`dsdn bucket snapshot create NAME SNAPSHOT --lock 30d` locks what a bucket has, and "
                                               "`dsdn bucket set NAME --lock 30d` each new version");

@@ -1,6 +1,7 @@
 /* deploy.c: `deploy`, `open` and `exec`, and deployments in `status` and `logs`. */
 #include "apps/dsdn/deploy.h"
 
+#include "apps/cli/confirm.h"
 #include "apps/dsdn/answer.h"
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/privacy.h"
@@ -234,10 +235,9 @@ static int command_exec(void *options, const struct cli_arguments *arguments, st
 
 static bool may_publish(void *self, const char *name)
 {
-    char answer[64];
     session_clear_line(self);
     (void)fprintf(stderr, spoken("Publish %s?  Anyone could read it, and that cannot be undone. [y/N] "), name);
-    return fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y');
+    return cli_agrees();
 }
 
 static void on_stage(void *self, enum deploy_stage stage, const char *line)
@@ -290,7 +290,7 @@ static int deploy(struct session *s, const char *argument, struct dsdn_error *er
     options.privacy = own.on.cnt ? &privacy : NULL;
     options.stage = on_stage;
     options.routine = own.verbose ? NULL : on_routine;
-    options.may_publish = isatty(STDIN_FILENO) && isatty(STDERR_FILENO) ? may_publish : NULL;
+    options.may_publish = cli_can_ask() ? may_publish : NULL;
     int rc = own.rollback ? deploy_rollback(s->client, &options, o->at, &d, error) : deploy_project(s->client, argument ? argument : ".", &options, &d, &run, error);
     if (!rc || run.ended) {
         deploy_describe(&d, answer_details());

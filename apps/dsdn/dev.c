@@ -238,8 +238,7 @@ static int command_dev(void *options, const struct cli_arguments *arguments, str
     uint32_t extra = arguments->cnt - 1;
     int rc = dev_locate(&network, error);
     if (rc) return rc;
-    if (((struct options *)options)->follow && strcmp(verb, "logs") != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s has no effect: it applies only to %s", "--follow", "`dev logs`");
+    if (strcmp(verb, "logs") != 0 && (rc = refuse_unused("--follow", "`dev logs`", error))) return rc;
     if (strcmp(verb, "shell") == 0) return shell(arguments->items + 1, extra, error);
     if (strcmp(verb, "logs") == 0 && extra <= 1) return logs(options, extra ? arguments->items[1] : NULL, error);
     if (strcmp(verb, "start") == 0 && !extra) return start(options, error);

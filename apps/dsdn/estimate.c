@@ -223,18 +223,6 @@ static bool is_meant_to_run(const struct options *o)
     return own.measure || has_image_options(o) || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
 }
 
-static void tell_unused_run_options(const struct options *o)
-{
-    const struct {
-        const char *name;
-        bool given;
-    } uses[] = {{"--input", o->work_input},    {"--store", o->store},           {"--steps", o->steps},    {"--seconds", o->seconds},
-                {"--processes", o->processes}, {"--memory", o->memory_mb},      {"--nodes", o->nodes},    {"--dir", o->wasi.folders.cnt},
-                {"--data", o->wasi.data},      {"--env", o->wasi.variable_cnt}, {"--seed", o->wasi.seed}, {"--time", o->wasi.start_s},
-                {"--reserve", o->reserve_mb}};
-    for (size_t i = 0; i < sizeof uses / sizeof *uses; i++) say_unused(uses[i].name, uses[i].given, spoken("programs"));
-}
-
 static int tell_image_use(struct named_image *n, const struct job *j, struct dsdn_error *error)
 {
     struct dsdn_result *result;
@@ -297,12 +285,12 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     struct job j;
     bool module;
     if (names_image(run.program)) return tell_script(s, arguments, error);
-    say_unused_image_options(s->options);
-    if (!is_runnable(run.program, &module)) {
-        tell_unused_run_options(s->options);
-        return DSDN_OK;
-    }
-    int rc = client_job_load(&j, &a->options, &run, false, error);
+    int rc = refuse_image_options(error);
+    if (rc) return rc;
+    if (!is_runnable(run.program, &module))
+        return refuse_unused("--input --store --steps --seconds --processes --memory --nodes --dir --data --env --seed --time --reserve",
+                             "programs", error);
+    rc = client_job_load(&j, &a->options, &run, false, error);
     bool refused = rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE;
     bool file = refused && !module && !is_meant_to_run(s->options);
     bool computes = dsdn_rent_known(follower_state(&a->follower));

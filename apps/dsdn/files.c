@@ -113,7 +113,7 @@ static int store(const struct options *o, const struct dsdn_put_options *put, bo
     int rc = client_quote_prepare(&prepared, error);
     if (rc || o->dry_run) return rc ? rc : rehearse(o, &prepared, error);
     rc = session_open(&s, o, error);
-    if (!rc && o->lock) lock_asks(&s);
+    if (!rc && o->lock) rc = lock_asks(&s, error);
     if (!rc) rc = dsdn_put_file(s.client, put, object, error);
     if (!rc && hashes) rc = print_hashes(&s, object, error);
     if (!rc) note_upload(object, &prepared, o->lock ? client_lock_end(s.client, object) : 0);
@@ -170,7 +170,7 @@ static int check_sources(const struct options *o, const char *const *paths, uint
         has_folder |= folder;
     }
     if (has_folder && lock_refuse_bucket(o, error)) return DSDN_E_USAGE;
-    say_unused("--space", !has_folder && o->space && !getenv("DSDN_SPACE"), spoken("folders and buckets"));
+    if (!has_folder && refuse_unused("--space", "folders and buckets", error)) return DSDN_E_USAGE;
     return has_folder || !excludes_given(o) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
 }
 

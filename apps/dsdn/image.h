@@ -15,9 +15,10 @@ struct named_image {
 
 /* `program` may be NULL. */
 bool names_image(const char *program);
-/* has_image_options: one of image_options is given.  say_unused_image_options warns of each. */
+#define IMAGE_OPTIONS "--fast --exact --requirements --base --refresh --image-publisher"
+/* has_image_options: one of image_options is given.  refuse_image_options fails with USAGE if one was typed. */
 bool has_image_options(const struct options *o);
-void say_unused_image_options(const struct options *o);
+int refuse_image_options(struct dsdn_error *error);
 
 /* named_image_open builds the image, unless `program` is NULL.  `client` is NULL without a network.  Close it
  * after a failure too, and before the client. */

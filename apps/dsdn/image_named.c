@@ -31,15 +31,9 @@ bool has_image_options(const struct options *o)
     return o->image.fast || o->image.exact || o->image.requirements || o->image.base || o->image.refresh;
 }
 
-void say_unused_image_options(const struct options *o)
+int refuse_image_options(struct dsdn_error *error)
 {
-    const char *whom = spoken("scripts and images");
-    say_unused("--fast", o->image.fast, whom);
-    say_unused("--exact", o->image.exact, whom);
-    say_unused("--requirements", o->image.requirements, whom);
-    say_unused("--base", o->image.base, whom);
-    say_unused("--refresh", o->image.refresh, whom);
-    say_unused("--image-publisher", o->image.publisher, whom);
+    return refuse_unused(IMAGE_OPTIONS, "scripts and images", error);
 }
 
 int named_image_open(struct named_image *n, const struct options *o, const struct dsdn_options *callbacks,
@@ -56,11 +50,10 @@ int named_image_open(struct named_image *n, const struct options *o, const struc
     int rc = image_source_open(&n->source, &settings, callbacks, client, error);
     if (rc || !program) return rc;
     enum program_form form = image_run_form(program);
-    say_unused("--requirements", o->image.requirements && form != PROGRAM_PYTHON, "Python");
-    rc = image_run_build(&n->run, program, o->image.requirements, &n->image, error);
-    if (!rc && form == PROGRAM_REFERENCE)
-        say_unused("--base", o->image.base && !n->image.base_layer_cnt,
-                   spoken("scripts, and images that extend that base"));
+    if (form != PROGRAM_PYTHON) rc = refuse_unused("--requirements", "Python", error);
+    if (!rc) rc = image_run_build(&n->run, program, o->image.requirements, &n->image, error);
+    if (!rc && form == PROGRAM_REFERENCE && !n->image.base_layer_cnt)
+        rc = refuse_unused("--base", "scripts, and images that extend that base", error);
     return rc;
 }
 

@@ -1,5 +1,7 @@
 #include "apps/dsdn/language.h"
 
+#include "apps/cli/cli.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,9 +48,8 @@ void say_line(const char *format, ...)
     putchar('\n');
 }
 
-void say_unused(const char *option, bool given, const char *whom)
+int refuse_unused(const char *options, const char *whom, struct dsdn_error *error)
 {
-    if (!given) return;
-    fprintf(stderr, spoken("%s has no effect: it applies only to %s"), option, whom);
-    fputc('\n', stderr);
+    const char *name = cli_first_typed(options);
+    return name ? dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect: it applies only to %s", name, whom) : DSDN_OK;
 }

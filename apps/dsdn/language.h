@@ -3,6 +3,7 @@
 #ifndef DSDN_APPS_DSDN_LANGUAGE_H
 #define DSDN_APPS_DSDN_LANGUAGE_H
 
+#include "log/error.h"
 #include "log/text/plural.h"
 
 #include <stdbool.h>
@@ -24,7 +25,7 @@ bool language_is_indonesian(void);
 /* say_line prints to standard output what printf would, and ends the line. */
 void say_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* say_unused warns that an option, if it is given, applies only to `whom`.  It is for what a cli_scope cannot tell from the command line. */
-void say_unused(const char *option, bool given, const char *whom);
+/* USAGE if one of the options, which apply only to `whom`, was typed.  It is for what a cli_scope cannot tell from the command line. */
+int refuse_unused(const char *options, const char *whom, struct dsdn_error *error);
 
 #endif

@@ -28,9 +28,11 @@ void warn_of_minutes(const char *option, const char *duration)
         answer_warn(spoken("warning: in %s %s, m means minutes; a month is 30d"), option, duration);
 }
 
-void lock_asks(struct session *s)
+int lock_asks(struct session *s, struct dsdn_error *error)
 {
-    if (!s->options->yes && cli_can_ask()) s->client->options.confirm = confirm;
+    if (s->options->yes || s->options->dry_run) return DSDN_OK;
+    s->client->options.confirm = confirm;
+    return cli_require_terminal(error);
 }
 
 int lock_refuse_bucket(const struct options *o, struct dsdn_error *error)
@@ -45,8 +47,8 @@ int lock_snapshot(struct visit *v, const char *name, uint64_t seconds, struct ds
 {
     struct locked_snapshot locked;
     char date[LOCK_DATE_CAP];
-    lock_asks(&v->session);
-    int rc = client_snapshot_lock(v->space, v->place.bucket, name, seconds, getenv, &locked, error);
+    int rc = lock_asks(&v->session, error);
+    if (!rc) rc = client_snapshot_lock(v->space, v->place.bucket, name, seconds, getenv, &locked, error);
     if (rc) return rc;
     say_line(spoken("the log holds snapshot %s until %s"), name, lock_date(locked.until_ms, date));
     client_describe_time(answer_details(), "locked_until_ms", locked.until_ms);
@@ -90,11 +92,8 @@ static int tell_coverage(struct visit *v, struct dsdn_error *error)
 
 static int check_lockable(const struct visit *v, struct dsdn_error *error)
 {
-    const struct options *o = v->session.options;
     const char *name = v->place.name;
     if (v->place.foreign) return dsdn_fail(error, DSDN_E_USAGE, "bucket %s belongs to another key or space, which alone can lock it", name);
-    if (*v->place.key && !o->yes && !o->dry_run && !cli_can_ask())
-        return dsdn_fail(error, DSDN_E_USAGE, "a lock covers the whole bucket, and cannot be undone; name dsdn://%s, or add --yes", name);
     return DSDN_OK;
 }
 
@@ -120,6 +119,7 @@ static int lock_address(const struct options *o, const char *address, uint64_t s
     if (!rc) rc = folder_resolve(&v.folders, address, 0, &v.place, error);
     if (!rc) rc = folder_check_exists(&v.place, error);
     if (!rc) rc = check_lockable(&v, error);
+    if (!rc) rc = lock_asks(&v.session, error);
     if (!rc && o->dry_run) rc = tell_coverage(&v, error);
     if (!rc) rc = o->dry_run ? quote_snapshot(&v, seconds, error) : lock_bucket(&v, seconds, error);
     return visit_close(&v, rc);
@@ -131,8 +131,8 @@ static int lock(struct session *s, const struct dsdn_lock_options *what, struct 
 {
     struct dsdn_lock_info info = {.struct_size = sizeof info};
     char date[REPORT_DATE_LEN];
-    lock_asks(s);
-    int rc = client_lock_file(s->client, what, s->options->dry_run, &info, error);
+    int rc = lock_asks(s, error);
+    if (!rc) rc = client_lock_file(s->client, what, s->options->dry_run, &info, error);
     if (rc) return rc;
     say_line(s->options->dry_run ? spoken("would be locked until %s") : spoken("locked until %s"),
              report_date(spoken, info.locked_ms, date));

@@ -4,8 +4,8 @@
 
 #include "apps/dsdn/session.h"
 
-/* lock_asks makes the session's client ask before it pays for a lock, if there is a terminal and no --yes. */
-void lock_asks(struct session *s);
+/* lock_asks makes the session's client ask before it pays for a lock, unless --yes is given.  USAGE: there is no terminal. */
+int lock_asks(struct session *s, struct dsdn_error *error);
 /* After lock_agreed, it asks only about a higher price. */
 void lock_agreed(uint64_t units);
 

@@ -56,15 +56,16 @@ static int trade(struct session *s, const struct cli_arguments *arguments, struc
     struct trade_request request = {arguments->items[0], arguments->items[1], .price = own.price, .royalty = own.royalty,
                                           .tier = own.tier, .node = own.node, .name = o->name, .hours = own.hours,
                                           .expires_s = own.expires_s, .programs = own.programs, .images = own.images};
-    const struct wallet_dialogue dialogue = session_dialogue(s, false);
+    const struct wallet_dialogue dialogue = session_dialogue(s);
     char manifest[65];
     if (strcmp(request.verb, "publish") == 0 && names_image(request.target)) {
         int rc = store_image(s, &request, &dialogue, manifest, error);
         if (rc || o->dry_run) return rc;
         request.target = manifest;
     } else {
-        say_unused_image_options(o);
-        say_unused("--memory, --seconds, --processes or --nodes", o->memory_mb || o->seconds || o->processes || o->nodes, spoken("scripts and images"));
+        int rc = refuse_image_options(error);
+        if (!rc) rc = refuse_unused("--memory --seconds --processes --nodes", "scripts and images", error);
+        if (rc) return rc;
     }
     return trade_send(s->client, &request, &dialogue, error);
 }

@@ -224,8 +224,7 @@ static int command_claim(void *options, const struct cli_arguments *arguments, s
     struct session s;
     uint8_t receipt[32];
     bool hex = what && strlen(what) == 64 && dsdn_hex_decode(what, 32, receipt);
-    say_unused("--output", what && !hex && o->output, "`claim RECEIPT`");
-    say_unused("--author", what && !hex && o->author, "`claim RECEIPT`");
+    if (!hex && refuse_unused("--output --author", "`claim RECEIPT`", error)) return DSDN_E_USAGE;
     int rc = session_begin(&s, o, hex && !o->output ? AGENT_UPKEEP : AGENT_READS, error);
     if (!rc && !what) report_claims(session_report(&s));
     if (!rc && what) rc = hex ? claim_receipt(&s, receipt, error) : claim_file(&s, what, error);

@@ -1,21 +1,18 @@
 #include "apps/dsdn/privacy.h"
 
+#include "apps/cli/confirm.h"
 #include "apps/dsdn/answer.h"
-
-#include <unistd.h>
 
 static bool ask(const char *question)
 {
-    char answer[16];
     (void)fprintf(stderr, "%s [y/N] ", question);
-    return fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y');
+    return cli_agrees();
 }
 
 struct privacy privacy_of(const struct options *o, const struct cli_list *on)
 {
-    bool has_terminal = isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
     return (struct privacy){
-        .on = on->items, .on_cnt = on->cnt, .accepted = o->yes, .ask = has_terminal ? ask : NULL};
+        .on = on->items, .on_cnt = on->cnt, .accepted = o->yes, .ask = cli_can_ask() ? ask : NULL};
 }
 
 void privacy_describe(const struct privacy *p)

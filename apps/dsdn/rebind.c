@@ -35,7 +35,7 @@ static void warn_of_old_key(const struct session *s, const struct rebinding *pla
 static int carry_out(struct session *s, struct rebinding *plan, const struct dsdn_sign_key *node_key,
                      struct dsdn_error *error)
 {
-    struct wallet_dialogue d = session_dialogue(s, false);
+    struct wallet_dialogue d = session_dialogue(s);
     char id[65];
     dsdn_hex_encode(plan->preview.target, 32, id);
     if (!plan->draft.event_cnt) {

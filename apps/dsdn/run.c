@@ -280,6 +280,7 @@ static int submit(const struct session *s, const struct dsdn_run_options *given,
     const struct work_terms terms = {.auction = s->options->market.auction,
                                      .contract = s->options->market.contract,
                                      .model = own.model,
+                                     .image_option = cli_first_typed(IMAGE_OPTIONS),
                                      .privacy = own.is_private || own.on.cnt ? &privacy : NULL};
     if (terms.privacy && terms.auction) return dsdn_fail(error, DSDN_E_USAGE, "a private run cannot be auctioned, because its node must be known first");
     struct named_image n;
@@ -294,12 +295,6 @@ static int submit(const struct session *s, const struct dsdn_run_options *given,
     return named_image_close(&n, rc);
 }
 
-static bool is_image(const struct session *s, const uint8_t workload[32])
-{
-    uint32_t row = dsdn_workload_find(session_state(s), workload);
-    return row != DSDN_NO_ROW && dsdn_workload_at(session_state(s), row)->kind == DSDN_WORK_IMAGE;
-}
-
 static int run_remotely(const struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
 {
     uint8_t workload[32] = {0};
@@ -309,7 +304,6 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
     if (rc ? !dsdn_zero32(workload) : s->options->no_wait) note_workload(s, workload);
     if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
         return dsdn_fail(error, rc, "stopped; the workload may have been submitted: check with `dsdn status %s`", hex);
-    if (!rc && own.model && has_image_options(s->options) && !is_image(s, workload)) say_unused_image_options(s->options);
     if (!rc && s->options->no_wait) puts(hex);
     return rc || s->options->no_wait ? rc : await_result(s, workload, error);
 }
@@ -362,6 +356,13 @@ int check_run_options(const struct options *o, uint64_t *fee, struct dsdn_error 
     return check_outputs(o, error);
 }
 
+/* A file may still be an image's manifest, and a private run puts it into an image.  The other options are refused when it is loaded. */
+static int refuse_options_of_scripts(const struct options *o, struct dsdn_error *error)
+{
+    if (o->local) return refuse_image_options(error);
+    return refuse_unused(own.is_private || own.on.cnt ? "--requirements --base --fast --exact" : "--requirements --base", "scripts and images", error);
+}
+
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -373,7 +374,7 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     if (!rc) rc = check_program_stays(o, run.program, error);
     if (!rc) warn_of_unread_input(o, run.program);
     if (!rc && o->local && own.is_private) answer_warn("%s", spoken("this run is on this machine, so no node can read it"));
-    if (!rc && run.program && !names_image(run.program)) say_unused_image_options(o);
+    if (!rc && run.program && !names_image(run.program)) rc = refuse_options_of_scripts(o, error);
     if (!rc && (own.repeat || (o->local && names_image(run.program)))) return run_image_here(o, &run, error);
     if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
     rc = session_open(&s, o, error);
@@ -399,7 +400,7 @@ static int command_logs(void *options, const struct cli_arguments *arguments, st
     int rc = session_begin_light(&s, options, AGENT_READS, error);
     if (!rc && (rc = deploy_find_workload(s.client, s.options->space, arguments->items[0], workload, error)) == DSDN_E_NOT_FOUND)
         return print_deployment_log(&s, arguments->items[0], ((const struct options *)options)->follow, error);
-    if (!rc) say_unused("--follow", s.options->follow, spoken("web apps"));
+    if (!rc) rc = refuse_unused("--follow", "web apps", error);
     if (!rc) rc = dsdn_get_result(s.client, workload, false, &result, error);
     if (!rc) note_workload(&s, workload);
     if (!rc) client_describe_bytes(answer_details(), "log", result->log, result->log_len);

@@ -157,7 +157,6 @@ static int say_draft(const struct options *o, struct dsdn_draft *d, struct dsdn_
 
 #define APPROVAL_QUESTION "Sign this? [y/N] "
 
-/* Scripts approve drafts without --yes. */
 static int approve_draft(const struct options *o, struct dsdn_view text, const struct dsdn_sign_key *key, struct dsdn_draft *d,
                          struct dsdn_error *error)
 {
@@ -166,7 +165,7 @@ static int approve_draft(const struct options *o, struct dsdn_view text, const s
     if (!rc) rc = approval_show(d, NULL, error);
     if (!rc && o->dry_run) note_draft(d);
     if (rc || o->dry_run) return rc;
-    if (!o->yes && cli_can_ask() && (rc = cli_ask(APPROVAL_QUESTION, error))) return rc;
+    if (!o->yes && (rc = cli_ask(APPROVAL_QUESTION, error))) return rc;
     if (dsdn_draft_approve(d, key)) return write_draft(o, d, error);
     dsdn_hex_encode(key->public_key, 32, hex);
     return dsdn_fail(error, DSDN_E_AUTHORITY, "no event needs a signature of %s", hex);

@@ -1,6 +1,7 @@
 /* service.c: `service`. */
 #include "apps/dsdn/deploy.h"
 
+#include "apps/cli/confirm.h"
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/service_files.h"
 #include "client/backup/schedule.h"
@@ -9,7 +10,6 @@
 #include "views/tokens.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 #define DATE(ms)      report_date(spoken, (ms), (char[REPORT_DATE_LEN]){0})
 #define TOKENS(units) cli_tokens_text((units), (char[CLI_TOKENS_LEN]){0})
@@ -302,14 +302,12 @@ static int restore(struct session *s, const struct deploy_options *options, stru
 
 static int read_consent(struct dsdn_error *error)
 {
-    char answer[64];
-    bool agreed = fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y');
-    return agreed ? DSDN_OK : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was deleted");
+    return cli_agrees() ? DSDN_OK : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was deleted");
 }
 
 static int confirm_discarding_all(const char *name, struct dsdn_error *error)
 {
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+    if (!cli_can_ask())
         return dsdn_fail(error, DSDN_E_USAGE, "this discards all files that the program has written outside /data; add --yes, or name some");
     (void)fprintf(stderr, spoken("Discard all files that %s has written outside /data? [y/N] "), name);
     return read_consent(error);
@@ -317,7 +315,7 @@ static int confirm_discarding_all(const char *name, struct dsdn_error *error)
 
 static int confirm_deletion(const char *name, struct dsdn_error *error)
 {
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+    if (!cli_can_ask())
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "this also deletes /data and the secrets, and cannot be undone; add --yes, or keep them with `dsdn service stop`");

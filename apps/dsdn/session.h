@@ -53,8 +53,8 @@ int check_run_options(const struct options *o, uint64_t *fee, struct dsdn_error 
 int await_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error);
 /* multiply.c.  `client` is NULL for a local product. */
 int write_product(const struct options *o, struct dsdn *client, const struct dsdn_result *result, struct dsdn_error *error);
-/* wallet.c: the preview and the question of a command that signs.  `older` commands ask only on a terminal. */
-struct wallet_dialogue session_dialogue(struct session *s, bool older);
+/* wallet.c: the preview and the question of a command that signs. */
+struct wallet_dialogue session_dialogue(struct session *s);
 /* print_bytes replaces control characters if `to` is a terminal. */
 int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error);
 

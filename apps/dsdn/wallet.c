@@ -27,17 +27,18 @@ static int ask(struct dsdn_error *error)
     return cli_confirm(&(struct report){.words = spoken}, error);
 }
 
-struct wallet_dialogue session_dialogue(struct session *s, bool older)
+struct wallet_dialogue session_dialogue(struct session *s)
 {
     const struct options *o = s->options;
-    struct wallet_dialogue d = {session_account(s), .dry_run = o->dry_run, .confirm = o->yes || (older && !cli_can_ask()) ? NULL : ask};
+    struct wallet_dialogue d = {session_account(s), .dry_run = o->dry_run, .confirm = o->yes ? NULL : ask};
     d.preview = o->dry_run && !o->json ? stdout : o->quiet && !d.confirm ? NULL : stderr;
     return d;
 }
 
-/* `stake` is older than the wallet.  It asks only if it can, and keeps its standard output and exit statuses. */
-static int send_order(const struct options *o, struct wallet_request request, bool older, struct dsdn_error *error)
+/* `stake` lists the stakes afterwards, so its report goes to standard error. */
+static int send_order(const struct options *o, struct wallet_request request, struct dsdn_error *error)
 {
+    const bool lists_stakes = request.kind == PREVIEW_NODE_STAKE || request.kind == PREVIEW_NODE_UNSTAKE;
     struct session s;
     struct wallet_order order;
     struct preview done;
@@ -45,11 +46,11 @@ static int send_order(const struct options *o, struct wallet_request request, bo
     if (rc) return rc;
     rc = (request.kind == PREVIEW_PAY ? session_begin_light : session_begin)(&s, o, o->dry_run ? AGENT_READS : AGENT_UPKEEP, error);
     if (rc || (rc = agent_need_holdings(s.client, error))) return session_close(&s, rc);
-    struct wallet_dialogue d = session_dialogue(&s, older);
-    if (older && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
+    struct wallet_dialogue d = session_dialogue(&s);
+    if (lists_stakes && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
     rc = wallet_send(s.client, &order, &d, &done, error);
     if (rc || o->dry_run || s.client->soft.promise.held) return session_close(&s, rc);
-    if (older) return session_close(&s, report_stakes(session_report(&s), error));
+    if (lists_stakes) return session_close(&s, report_stakes(session_report(&s), error));
     uint64_t left = account_totals(session_state(&s), s.owner, agent_now(s.client)).spendable;
     dsdn_text_member_decimal(answer_details(), "balance", left);
     return session_close(&s, rc);
@@ -60,7 +61,7 @@ static int send_order(const struct options *o, struct wallet_request request, bo
     {                                                                                                                       \
         const struct options *o = options;                                                                                  \
         const char *first = arguments->cnt ? arguments->items[0] : NULL, *second = arguments->cnt > 1 ? arguments->items[1] : NULL; \
-        return send_order(o, (struct wallet_request){what, first, second, .reference = own.reference}, false, error);       \
+        return send_order(o, (struct wallet_request){what, first, second, .reference = own.reference}, error);              \
     }
 SIGNING_COMMAND(pay, PREVIEW_PAY)
 SIGNING_COMMAND(delegate, PREVIEW_DELEGATE)
@@ -75,9 +76,9 @@ static int command_validator(void *options, const struct cli_arguments *argument
     static const enum preview_kind kinds[] = {PREVIEW_DESCRIBE, PREVIEW_STAKE, PREVIEW_UNSTAKE, PREVIEW_COMMISSION};
     const struct options *o = options;
     if (arguments->cnt == 1 && strcmp(arguments->items[0], words[0]) == 0)
-        return send_order(o, (struct wallet_request){kinds[0], .name = o->name, .website = own.website, .description = own.description}, false, error);
+        return send_order(o, (struct wallet_request){kinds[0], .name = o->name, .website = own.website, .description = own.description}, error);
     for (size_t i = 1; arguments->cnt == 2 && i < sizeof words / sizeof *words; i++)
-        if (strcmp(arguments->items[0], words[i]) == 0) return send_order(o, (struct wallet_request){kinds[i], .value = arguments->items[1]}, false, error);
+        if (strcmp(arguments->items[0], words[i]) == 0) return send_order(o, (struct wallet_request){kinds[i], .value = arguments->items[1]}, error);
     return dsdn_fail(error, DSDN_E_USAGE, "`validator` takes stake AMOUNT, unstake AMOUNT, commission PERCENT or describe; `dsdn validators` lists them");
 }
 
@@ -95,7 +96,7 @@ static int command_stake(void *options, const struct cli_arguments *arguments, s
     enum preview_kind kind = own.withdraw ? PREVIEW_NODE_UNSTAKE : PREVIEW_NODE_STAKE;
     struct session s;
     if (arguments->cnt == 1) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE must be followed by a number of tokens");
-    if (arguments->cnt) return send_order(o, (struct wallet_request){kind, arguments->items[0], .value = arguments->items[1]}, true, error);
+    if (arguments->cnt) return send_order(o, (struct wallet_request){kind, arguments->items[0], .value = arguments->items[1]}, error);
     int rc = begin_query(&s, o, error);
     return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
 }

@@ -75,9 +75,9 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     (void)arguments;
     if (o->to && (strncmp(o->to, "nats://", 7) == 0 || strncmp(o->to, "tls://", 6) == 0))
         return dsdn_fail(error, DSDN_E_USAGE, "--to names a PostgreSQL database; give a NATS server as --nats URL");
-    if (o->nats.urls && !o->to && (o->events || strcmp(o->schema, "dsdn") != 0))
-        fputs("dsdn-mirror: warning: --schema and --events have no effect without `--to`; "
-              "a stream always has the events, and --stream names it\n", stderr);
+    if (o->nats.urls && !o->to && cli_first_typed("--schema --events"))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--schema and --events have no effect without `--to`; a stream always has the events, and --stream names it");
     int rc = cli_load_catalogues(1, error);
     return rc ? rc : mirror_run(options, error);
 }

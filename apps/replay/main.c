@@ -187,7 +187,8 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     return rc || !o->state ? rc : output_check_state(o->state, error);
 }
 
-static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --output --force", "create", NULL},
+static const struct cli_scope scopes[] = {{COMMAND_REPLAY, "--checkpoints", "--verify", NULL},
+                                          {COMMAND_CHECKPOINT, "--at --from --output --force", "create", NULL},
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
                                           {COMMAND_SHARD, "--workers --json --roles --max-errors --known --require --state --verbose", "merge", NULL},

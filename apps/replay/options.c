@@ -138,7 +138,7 @@ const struct cli_option replay_options[] = {
      "A day that is missing or wrong is taken from the next copy, and the longest copy is read to its end.", NULL},
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(audit.timeout), 1, 86400, COMMAND_CAPSULE | COMMAND_SHARD | (LAYERED & ~COMMAND_FIXTURE), NULL, NULL,
      "give up when nothing has arrived for this long (default 150)\n"
-     "A file, a directory or a fallback layer ignores it with a warning.", NULL},
+     "It is refused for a file, a directory or a fallback layer.", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
      COMMAND_SHARD | COMMAND_CAPSULE | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
      "exit with status 3 unless this is the state root", NULL},
@@ -171,9 +171,9 @@ const struct cli_option replay_options[] = {
      "DIR has the files that --keep-checkpoints wrote, under their original names. For a sample of a log "
      "directory, the default is checkpoints inside it. A folder of days and a coordinator have their own "
      "checkpoints, which are used without this option.\n"
-     "A wrong checkpoint costs only time, and the report is the same as that of one pass. A file or a log "
-     "directory is still verified in one pass if an option needs every batch in order, or only a part of "
-     "the log. So is a log that an earlier run has saved.", NULL},
+     "A wrong checkpoint costs only time, and the report is the same as that of one pass. For a file or a log "
+     "directory, it is refused together with an option that needs every batch in order, or only a part of "
+     "the log. One thread still makes one pass, and so does a log that an earlier run has saved.", NULL},
     {"seed", 0, CLI_NUMBER, "N", AT(audit.seed), 0, SEED_NONE - 1, COMMAND_REPLAY, NULL, NULL,
      "repeat the sample that had this seed (default: system randomness)", NULL},
     {"seed-from", 0, CLI_TEXT, "celestia:URL", AT(audit.seed_from), 0, 0, COMMAND_REPLAY, NULL, NULL,
@@ -375,9 +375,9 @@ const struct cli_option replay_options[] = {
      "number of events", NULL},
     {"shape", 0, CLI_TEXT, "NAME", AT(audit.shape), 0, 0, COMMAND_GENERATE, NULL, "quiet busy",
      "write what a storage network writes: quiet or busy\n"
-     "The network has protocol 5.0.0 and one sequencer key, and its log has uploads with their fees, rent "
+     "The network has one sequencer key, and its log has uploads with their fees, rent "
      "and possession proofs. `quiet` has 15 uploads an hour, two events per batch and an empty batch every "
-     "idle minute. `busy` has 30 events per batch. This option cannot be combined with --protocol, "
+     "idle minute. `busy` has 30 events per batch. This option needs protocol 5.0.0 or later, and cannot be combined with "
      "--families, --signed or --events-per-batch.", NULL},
     {"signed", 0, CLI_NUMBER, "P", AT(audit.signatures), 0, 100, COMMAND_GENERATE, NULL, NULL,
      "author signatures per 100 events (default 10)", NULL},
@@ -387,7 +387,7 @@ const struct cli_option replay_options[] = {
      "these. Two more need protocol 2.0.0 or later: paid (rent, receipts and workloads), and income (daily "
      "rewards), which must be used alone.", NULL},
     {"protocol", 0, CLI_TEXT, "X.Y.Z", AT(audit.protocol), 0, 0, COMMAND_GENERATE, NULL, NULL,
-     "protocol version of the network (default 1.0.0)", NULL},
+     "protocol version of the network (default: the newest)", NULL},
     {"events-per-batch", 0, CLI_NUMBER, "N", AT(audit.per_batch), 1, 65535, COMMAND_GENERATE | COMMAND_IMPORT, NULL,
      NULL, "events per batch (default: generate 1000, import 256)", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(audit.output), 0, 0, WRITING | COMMAND_RECORD, NULL, "FILE",

@@ -189,14 +189,30 @@ static int open_pipe(struct input *in, struct dsdn_error *error)
     return rc ? rc : open_stream(in, in->fd, error);
 }
 
+/* A command with two sources needs an option if either of them does. */
+static int refuse_unused_options(const struct input *in, const struct audit_options *o,
+                                 struct dsdn_error *error)
+{
+    bool has_days = false, has_remote = false, waits = o->seed_from || o->witness.cnt;
+    for (uint32_t i = 0; i <= o->arguments.cnt; i++) {
+        const enum source_kind kind = i ? source_kind_of(o->arguments.items[i - 1]) : in->plan.source;
+        has_days |= kind == SOURCE_DAYS || kind == SOURCE_DAYS_URL;
+        has_remote |= kind > SOURCE_STORY;
+        waits |= kind > SOURCE_STORY && kind != SOURCE_MEMBERS;
+    }
+    if (o->mirror.cnt && !has_days)
+        return refuse_ignored("--mirror", "a source other than a folder of days", error);
+    if (o->trusted_state && !has_remote) return refuse_ignored("--trusted-state", in->name, error);
+    return o->timeout && !waits
+               ? refuse_ignored("--timeout", has_remote ? "a fallback layer" : in->name, error)
+               : DSDN_OK;
+}
+
 static int open_container(struct input *in, const struct audit_options *o, struct dsdn_error *error)
 {
     const enum source_kind kind = in->plan.source;
-    const bool is_local = kind >= SOURCE_PIPE && kind <= SOURCE_STORY;
-    if (o->mirror.cnt && kind != SOURCE_DAYS && kind != SOURCE_DAYS_URL)
-        warn_ignored(o, "--mirror", "a source other than a folder of days");
-    if (is_local && o->trusted_state) warn_ignored(o, "--trusted-state", in->name);
-    if (is_local && o->timeout && !o->seed_from && !o->witness.cnt) warn_ignored(o, "--timeout", in->name);
+    const int refused = kind == SOURCE_MISSING ? DSDN_OK : refuse_unused_options(in, o, error);
+    if (refused) return refused;
     switch (kind) {
     case SOURCE_PIPE: return open_pipe(in, error);
     case SOURCE_ARCHIVE: return open_file(in, o->verify, error);

@@ -3,7 +3,6 @@
 #include "net/clock.h"
 #include "adapters/fallback/layer.h"
 #include "audit/derive/celestia.h"
-#include "audit/plan/ignored.h"
 #include "log/typed.h"
 #include "statemachine/replay.h"
 
@@ -163,7 +162,6 @@ int witnesses_open(struct input *in, const struct dsdn_genesis *genesis, struct 
 {
     const struct audit_options *options = in->options;
     struct dsdn_store_options write = {.write = true};
-    if (options->timeout) warn_ignored(options, "--timeout", "a fallback layer");
     struct reading r = {.options = options, .genesis = genesis};
     int rc = layer_open(in->name, &r.layer, error);
     if (!rc)

@@ -193,7 +193,7 @@ static int open_source(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     const struct audit_plan *plan = &run->plan;
-    if (plan->one_pass) (void)fprintf(o->err, "dsdn-replay: warning: --checkpoints has no effect with %s\n", plan->one_pass);
+    if (plan->one_pass) return dsdn_fail(error, DSDN_E_USAGE, "--checkpoints has no effect with %s; leave it out", plan->one_pass);
     int rc = plan->division == DIVIDE_IN_RANGES ? parallel_open(run, error) : DSDN_OK;
     if (rc) return rc;
     if (!run->adopted) {

@@ -7,13 +7,15 @@
 int refuse_source_options(const struct audit_options *o, uint32_t compared, struct dsdn_error *error)
 {
     const bool trusts_node = o->trusted_header && !(pins_given(o) & PIN_SET(PIN_HEADER));
-    if (o->from) warn_ignored(o, "--from", "this command");
-    if (o->at) warn_ignored(o, "--at", "this command");
-    if (trusts_node) warn_ignored(o, "--trusted-header", "this command");
-    if (o->trusted_state) warn_ignored(o, "--trusted-state", "this command");
-    if (o->mirror.cnt) warn_ignored(o, "--mirror", "this command");
-    if (o->timeout) warn_ignored(o, "--timeout", "this command");
-    return refuse_other_pins(o, compared, error);
+    const char *option = o->from            ? "--from"
+                         : o->at            ? "--at"
+                         : trusts_node      ? "--trusted-header"
+                         : o->trusted_state ? "--trusted-state"
+                         : o->mirror.cnt    ? "--mirror"
+                         : o->timeout       ? "--timeout"
+                                            : NULL;
+    const int rc = refuse_other_pins(o, compared, error);
+    return rc || !option ? rc : refuse_ignored(option, "this command", error);
 }
 
 int refuse_other_pins(const struct audit_options *o, uint32_t compared, struct dsdn_error *error)

@@ -4,6 +4,7 @@
 #include "statemachine/replay.h"
 
 #include <assert.h>
+#include <limits.h>
 
 struct condition {
     const char *text;
@@ -132,12 +133,11 @@ static void choose_watch(const struct audit_options *o, struct audit_plan *p)
 }
 
 /* What needs the batches themselves, or only a part of the log. */
-static const char *needs_one_pass(const struct audit_options *o, const struct audit_plan *p, unsigned jobs)
+static const char *needs_one_pass(const struct audit_options *o, const struct audit_plan *p)
 {
     const bool days = p->source == SOURCE_DAYS || p->source == SOURCE_DAYS_URL;
     const struct condition reasons[] = {
         {"this command", p->errand.sees_batches && !p->errand.brings_ranges},
-        {"one thread", jobs == 1 && !o->resume && !p->errand.brings_ranges},
         {"--from", p->from.kind > PLACE_GENESIS},
         {"--to", o->to},
         {"--follow", o->follow},
@@ -169,12 +169,14 @@ static bool gains_from_head_start(const struct audit_options *o, const struct au
 static void choose_division(const struct audit_options *o, struct audit_plan *p, unsigned jobs)
 {
     if (!o->verify || (jobs == 1 && !o->checkpoints && !p->errand.brings_ranges)) return;
-    const char *reason = needs_one_pass(o, p, jobs);
-    if (!reason)
+    const char *reason = needs_one_pass(o, p);
+    const bool has_one_thread = jobs == 1 && !o->resume && !p->errand.brings_ranges;
+    if (!reason && !has_one_thread)
         p->division = DIVIDE_IN_RANGES;
     else if (gains_from_head_start(o, p, jobs))
         p->division = DIVIDE_FOR_HEAD_START;
-    else if (o->checkpoints)
+    else if (o->checkpoints &&
+             !gains_from_head_start(o, p, UINT_MAX)) /* a command must not fail for the lack of processors */
         p->one_pass = reason;
 }
 

@@ -60,7 +60,8 @@ struct audit_plan {
         DIVIDE_IN_RANGES,     /* parallel/parallel.h */
         DIVIDE_FOR_HEAD_START /* parallel/head_start.h */
     } division;
-    const char *one_pass; /* why --checkpoints has no effect; NULL if it has one */
+    const char
+        *one_pass; /* why --checkpoints has no effect with any number of threads; NULL if it can have one */
     enum {
         WATCH_NOT,
         WATCH_ITSELF,  /* the run checks the batches while the follower applies them */

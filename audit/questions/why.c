@@ -522,8 +522,7 @@ static int explain(struct why *w, const struct audit_options *o, struct dsdn_err
 int audit_why(const struct audit_options *options, struct dsdn_error *error)
 {
     struct audit_options o = *options;
-    if (o.event && o.at) warn_ignored(options, "--at", "--event");
-    if (o.event) o.at = NULL;
+    if (o.event && o.at) return refuse_ignored("--at", "--event", error);
     if (!o.event && (!o.table || !o.key)) return dsdn_fail(error, DSDN_E_USAGE, "why requires --table and --key, or --event");
     struct why *w = calloc(1, sizeof *w);
     if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");

@@ -84,7 +84,7 @@ int origin_open(struct origin *o, const struct audit_options *options, const str
     o->options = *options;
     o->options.state = NULL;
     if (known->height) trust(o, name, known);
-    if (options->mirror.cnt && !days_named(name)) warn_ignored(options, "--mirror", "a source other than a folder of days");
+    if (options->mirror.cnt && !days_named(name)) return refuse_ignored("--mirror", "a source other than a folder of days", error);
     const int rc = celestia_named(name)                    ? node_source_open(name, &o->options, &o->heights, &o->genesis, error)
                    : source_kind_of(name) == SOURCE_TICKET ? peers_source_open(name, &o->options, &o->heights, &o->genesis, error)
                                                            : open_stored(o, name, skips && known->height ? known : NULL, error);

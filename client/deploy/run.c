@@ -273,7 +273,7 @@ static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_er
     int rc = uses_image ? open_images(r, error) : DSDN_OK;
     bool is_sized = r->deployment->size.seconds && r->deployment->outcome != DEPLOY_FAILED;
     if (!rc && r->announces && r->deployment->is_image && !is_sized) rc = measure(r, &result, error);
-    apply_size(r);
+    if (r->deployment->is_image) apply_size(r);
     if (!rc && !result)
         rc = is_on_nodes(r) ? run_on_nodes(r, run->workload, &result, error)
              : uses_image   ? image_run_here(&r->image_run, &r->run, &result, error)

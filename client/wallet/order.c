@@ -61,11 +61,10 @@ static int read_description(const struct wallet_request *r, struct dsdn_error *e
     return rc ? rc : wallet_check_text("--description", r->description, 255, error);
 }
 
-/* `dsdn stake` was released with the laxer grammar of cli_tokens. */
 static int read_node_stake(const struct wallet_request *r, struct wallet_order *order, struct dsdn_error *error)
 {
     int rc = client_node_is_abbreviated(r->target) ? DSDN_OK : address_parse("the node's id", r->target, order->target, error);
-    return rc || cli_tokens(r->value, &order->amount.value) ? rc : amount_parse(r->value, &order->amount, error);
+    return rc ? rc : amount_parse(r->value, &order->amount, error);
 }
 
 int wallet_read(const struct wallet_request *r, struct wallet_order *order, struct dsdn_error *error)

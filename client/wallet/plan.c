@@ -344,8 +344,5 @@ int wallet_plan(const struct wallet_account *account, const struct wallet_order 
         [PREVIEW_DESCRIBE] = plan_description, [PREVIEW_VOTE] = plan_vote};
     *plan = (struct wallet_plan){.preview.kind = order->request.kind};
     memcpy(plan->preview.target, order->target, 32);
-    int rc = planners[order->request.kind](&(struct job){account, account->state, order, plan, &plan->preview, error});
-    if (!rc || (order->request.kind != PREVIEW_NODE_STAKE && order->request.kind != PREVIEW_NODE_UNSTAKE)) return rc;
-    if (error) error->code = DSDN_E_AUTHORITY; /* `dsdn stake` was released with the status of a rejection by the log */
-    return DSDN_E_AUTHORITY;
+    return planners[order->request.kind](&(struct job){account, account->state, order, plan, &plan->preview, error});
 }

@@ -35,29 +35,29 @@ bool client_job_is_runnable(struct dsdn_view head)
     return (head.len >= 4 && memcmp(head.bytes, "\0asm", 4) == 0) || dsdn_is_program(head);
 }
 
-void client_job_tell_unused(const struct job *j, const char *option, bool given, const char *whom)
+int client_job_refuse_unused(const char *option, const char *whom, struct dsdn_error *error)
 {
-    if (given) client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "%s has no effect: it applies only to %s"), option, whom);
+    return dsdn_fail(error, DSDN_E_USAGE, "%s has no effect: it applies only to %s", option, whom);
 }
 
 /* A module has one of two limits, which its bytes decide. */
-static void request_memory(struct job *j)
+static int request_memory(struct job *j, struct dsdn_error *error)
 {
     bool large = dsdn_wasm_is_large(j->workload.program);
     uint32_t asked_mb = j->options.memory_mb, limit_mb = (uint32_t)((large ? DSDN_WASM_MEMORY_MAX : DSDN_WASM_SMALL_MAX) >> 20);
     if (large) j->asks.memory_mb = DSDN_WASM_LARGE_MB;
     if (!large && asked_mb > limit_mb)
-        client_notice(j->client, DSDN_NOTICE_WARNING, "%s",
-                      TR(j, "--memory has no effect: run the WASI program as it was before linking, or call dsdn_large_memory in a bare module"));
-    else if (asked_mb && asked_mb != limit_mb)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--memory has no effect: run the WASI program as it was before linking, or call dsdn_large_memory in a bare module");
+    if (asked_mb && asked_mb != limit_mb)
         client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "--memory is either 64 or 256 for WebAssembly; this module gets %u MiB"), limit_mb);
+    return DSDN_OK;
 }
 
 static int load_module(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
-    client_job_tell_unused(j, "--seconds", o->seconds, TR(j, "Linux programs"));
-    client_job_tell_unused(j, "--processes", o->processes, TR(j, "Linux programs"));
+    if (o->seconds || o->processes) return client_job_refuse_unused(o->seconds ? "--seconds" : "--processes", "Linux programs", error);
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_WASM,
                                          .replicas = (uint8_t)(o->nodes ? o->nodes : 1),
                                          .steps_max = o->steps ? o->steps : STEPS,
@@ -65,7 +65,7 @@ static int load_module(struct job *j, struct dsdn_error *error)
                                          .memory_mb = WASM_MB};
     j->workload.steps_max = j->asks.steps_max;
     int rc = dsdn_workload_load(&j->workload, &j->ids, error);
-    if (!rc) request_memory(j);
+    if (!rc) rc = request_memory(j, error);
     if (rc || !(j->linked.stack_above_data || dsdn_wasm_stack_above_data(j->workload.program))) return rc;
     client_notice(j->client, DSDN_NOTICE_WARNING, "%s",
                   TR(j, "warning: the stack of this module is above its static data; an overflow would go unnoticed"));
@@ -79,7 +79,7 @@ static int load_program(struct job *j, struct dsdn_error *error)
     if (o->store || o->store_bytes || o->store_wanted)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--store and --store-after are for WebAssembly; this is a Linux program");
-    client_job_tell_unused(j, "--steps", o->steps, "WebAssembly");
+    if (o->steps) return client_job_refuse_unused("--steps", "WebAssembly", error);
     /* Two nodes: nobody can judge one alone. */
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_VM,
                                          .replicas = (uint8_t)(o->nodes ? o->nodes : 2),

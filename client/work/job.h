@@ -49,7 +49,7 @@ struct job {
     bool used_up; /* it was tried, and did not end within its steps */
 };
 
-/* client_job_load reads the files, and says which options mean nothing to such a program.  FORMAT, MALFORMED,
+/* client_job_load reads the files, and refuses options that mean nothing to such a program.  FORMAT, MALFORMED,
  * TOO_LARGE: no node could run this.  Close the job after a failure too. */
 int client_job_load(struct job *j, const struct dsdn_options *client, const struct dsdn_run_options *options, bool local, struct dsdn_error *error);
 void client_job_close(struct job *j);
@@ -62,8 +62,8 @@ int client_job_pack(struct job *j, struct dsdn_error *error);
 /* client_job_initialize is the step that makes a bare module call the initializers that it exports. */
 int client_job_initialize(struct job *j, struct dsdn_error *error);
 
-/* client_job_tell_unused warns of a given option that applies only to `whom`. */
-void client_job_tell_unused(const struct job *j, const char *option, bool given, const char *whom);
+/* Fails with USAGE for an option that applies only to `whom`. */
+int client_job_refuse_unused(const char *option, const char *whom, struct dsdn_error *error);
 
 /* ---- job_image.c ---- */
 

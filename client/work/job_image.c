@@ -39,7 +39,7 @@ static uint32_t first_of(uint32_t given, uint32_t preferred, uint32_t usual)
 static int limit_exact(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
-    client_job_tell_unused(j, "--processes", o->processes > 1, "--fast");
+    if (o->processes > 1) return client_job_refuse_unused("--processes", "--fast", error);
     j->asks.cpu = 1;
     if (!j->image->is_private && !o->seed && !o->start_s)
         client_notice(
@@ -72,12 +72,10 @@ int client_job_limit_image(struct job *j, enum dsdn_image_preference mode, struc
                                          .steps_max = seconds * SECOND_NS,
                                          .cpu = (uint16_t)processors,
                                          .memory_mb = first_of(o->memory_mb, d->memory_mb, MEMORY_MB)};
-    client_job_tell_unused(j, "--reserve", o->reserve_mb, "WebAssembly");
+    if (o->reserve_mb) return client_job_refuse_unused("--reserve", "WebAssembly", error);
     if (exact) return limit_exact(j, error);
-    client_job_tell_unused(j, "--steps", o->steps, TR(j, "exact runs"));
-    client_job_tell_unused(j, "--seed", o->seed, TR(j, "exact runs"));
-    client_job_tell_unused(j, "--time", o->start_s, TR(j, "exact runs"));
-    return DSDN_OK;
+    const char *unused = o->steps ? "--steps" : o->seed ? "--seed" : o->start_s ? "--time" : NULL;
+    return unused ? client_job_refuse_unused(unused, "exact runs", error) : DSDN_OK;
 }
 
 /* ---- layers ---- */

@@ -325,6 +325,8 @@ static int run(struct running *r, struct dsdn *client, const struct dsdn_run_opt
     o.struct_size = sizeof o;
     if (!rc) rc = take_terms(r, client, &o, error);
     if (!rc) rc = client_job_load(&r->job, &client->options, &o, false, error);
+    if (!rc && !r->job.image && r->terms.image_option)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect: it applies only to scripts and images", r->terms.image_option);
     if (!rc && r->job.image) rc = prepare_image(r, error);
     r->fee = r->job.options.max_fee;
     if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);

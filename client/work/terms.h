@@ -12,6 +12,7 @@ struct privacy;
 struct work_terms {
     bool auction;
     const char *contract, *model; /* a key or its first digits; NULL: none */
+    const char *image_option;     /* the name of a given option that only an image can use; NULL: none */
 
     struct privacy *privacy; /* privacy.h; NULL: the run is public */
 

@@ -106,9 +106,10 @@ int outage_open(struct coordinator *c, struct dsdn_error *error)
     struct follower *f = &c->host.follower;
     char path[4096];
     const struct coordinator_api *api = c->options->api;
-    if (api && api->fallback && api->quorum_validators && strcmp(api->fallback_type, "emergency") == 0)
-        dsdn_line(c->lines, DSDN_WARN, "fallback", "--quorum-validators has no effect with --fallback-da-type emergency");
-    int rc = name_layers(o, c->options, error);
+    int rc = DSDN_OK;
+    if (api && api->fallback && strcmp(api->fallback_type, "emergency") == 0)
+        rc = host_refuse_unused(&c->options->host, "--quorum-validators", "with --fallback-da-type emergency", error);
+    if (!rc) rc = name_layers(o, c->options, error);
     snprintf(path, sizeof path, "%.4000s/certificates", c->options->host.data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, c->genesis.hash, &o->shelf, error);
     if (!rc) rc = fallback_open(&f->fallback, &f->router, o->layers, c->genesis.hash, c->follow, o->shelf, error);

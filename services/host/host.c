@@ -1,6 +1,7 @@
 /* host.c: the life of a daemon: open, follow the log and run the service, close. */
 #include "services/host/host.h"
 
+#include "adapters/avail.h"
 #include "log/machine.h"
 #include "log/ssh_agent.h"
 #include "log/remedy.h"
@@ -176,6 +177,7 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     if (!rc) rc = follower_open(&h->follower, &follower, error);
     if (!rc && h->follower.report.record_lost)
         dsdn_line(&h->lines, DSDN_WARN, "log", "%s/log/follow is damaged, so all heights are read again", follower.dir);
+    if (!rc && dsdn_avail_genesis(&h->follower.genesis)) rc = host_refuse_unused(o, "--history-from", "on Avail", error);
     if (!rc) rc = host_save_network(h, error);
     if (!rc && h->p2p) rc = open_for_peers(h, error);
     if (rc) return rc;

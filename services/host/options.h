@@ -2,6 +2,7 @@
 #ifndef DSDN_SERVICES_HOST_OPTIONS_H
 #define DSDN_SERVICES_HOST_OPTIONS_H
 
+#include "log/error.h"
 #include "services/host/keep_log.h"
 
 #include <stdbool.h>
@@ -45,6 +46,15 @@ struct host_options {
     const char *feed;                    /* URL at which the feed is also published; NULL: none */
     /* Called once the daemon listens, with one line of JSON; may be NULL. */
     void (*announce)(const char *line);
+    /* Tells options of the command line from those of variables and files (cli_first_typed); may be NULL. */
+    const char *(*first_typed)(const char *options);
 };
+
+/* USAGE if one of these options was typed.  A variable or a file may serve other commands too, so it may set them. */
+static inline int host_refuse_unused(const struct host_options *o, const char *options, const char *circumstance, struct dsdn_error *error)
+{
+    const char *name = o->first_typed ? o->first_typed(options) : NULL;
+    return name ? dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect %s; leave it out", name, circumstance) : DSDN_OK;
+}
 
 #endif

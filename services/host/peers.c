@@ -17,15 +17,6 @@ static int load_peer_key(const char *dir, struct dsdn_sign_key *key, struct dsdn
     return rc == DSDN_E_NOT_FOUND ? dsdn_key_file_make(path, key, error) : rc;
 }
 
-static void warn_of_unused_options(const struct host *h)
-{
-    const struct peering_options *o = &h->options->peering;
-    const char *name = o->address ? "address" : o->history_days ? "history" : o->serve_mbit ? "serve-mbit" : o->strangers_kib ? "strangers" : NULL;
-    if (!name && o->relay_mbit) name = "relay-mbit";
-    if (!name) name = o->mdns ? "mdns" : o->port_mapping ? "port-mapping" : NULL;
-    if (name) dsdn_line(&h->lines, DSDN_WARN, "peers", "--%s has no effect without --join or --peers", name);
-}
-
 /* A systemd unit cannot leave an option out, so it passes the word "none" for a credential whose file is missing. */
 static bool is_placeholder(const char *path)
 {
@@ -47,7 +38,9 @@ int host_find_network(struct host *h, enum peering_program program, struct dsdn_
     int rc = peering_resolve(g, &h->options->peering, program, h->options->data, error);
     if (!rc && !g->joined && is_missing)
         return dsdn_fail(error, DSDN_E_USAGE, "the service has no genesis: install /etc/dsdn/genesis.json, or set DSDN_JOIN in its environment file");
-    if (!rc && !g->joined) warn_of_unused_options(h);
+    if (!rc && !g->joined)
+        rc = host_refuse_unused(h->options, "--address --history --serve-mbit --strangers --relay-mbit --mdns --port-mapping",
+                                "without --join or --peers", error);
     if (rc || !g->joined) return rc;
     if ((program == PEERING_VALIDATOR || program == PEERING_COORDINATOR) && !h->options->da)
         return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: a %s needs its own Celestia node, also with peers", h->service->name);

@@ -62,9 +62,8 @@ int enrol_prepare(struct node_service *p, struct dsdn_error *error)
 {
     const struct node_options *o = p->options;
     struct config *c = &p->host.peering.config;
-    const char *unused = o->zone ? "zone" : o->label ? "label" : o->capacity_gb ? "capacity" : o->datacenter ? "datacenter" : NULL;
-    if (!p->host.peering.joined && unused) dsdn_line(&p->host.lines, DSDN_WARN, "node", "--%s has no effect without --join", unused);
-    int refused = o->invitation ? adoption_accept(p, error) : DSDN_OK;
+    int refused = p->host.peering.joined ? DSDN_OK : host_refuse_unused(&o->host, "--zone --label --capacity --datacenter", "without --join", error);
+    if (!refused && o->invitation) refused = adoption_accept(p, error);
     if (refused) return refused;
     if (!p->host.peering.joined) return DSDN_OK;
     if (!config_set(&c->zone, o->zone) || !config_set(&c->label, o->label)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");

@@ -312,8 +312,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = host_open_log(&p->host, NULL, error);
     bool has_route = coordinators_have_route(&p->host.post.coordinators);
     if (!rc && has_route) post_limit(&p->host.post, &p->host.follower, p->options->post_budget);
-    if (!rc && !has_route && p->options->post_budget != NODE_POST_BUDGET)
-        dsdn_line(&p->host.lines, DSDN_WARN, "node", "--post-budget has no effect without --coordinator or --join");
+    if (!rc && !has_route) rc = host_refuse_unused(&p->options->host, "--post-budget", "without --coordinator or --join", error);
     if (!rc) rc = host_open_jobs(&p->host, (uint32_t)p->options->threads, error);
     if (!rc) rc = open_store(p, error);
     struct dsdn_node_options node = {

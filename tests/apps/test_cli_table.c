@@ -358,7 +358,7 @@ static void help_and_completion_know_the_default_command(void **state)
         {"quick x", "did you mean --quick?"},
         {"--nonsense", "`some-tool help options` lists them"},
         {"drop new --nonsense", "`some-tool drop --help` lists them"},
-        {"list all --port 1", "--port has no effect with `list`"},
+        {"list all --port 1", "--port is not an option of `some-tool list`"},
     };
     struct cli tool = cli;
     (void)state;
@@ -368,7 +368,6 @@ static void help_and_completion_know_the_default_command(void **state)
     assert_non_null(strstr(output_of(&tool, ""), "COMMAND [options]\n\nRun `some-tool help COMMAND`"));
     assert_non_null(strstr(output_of(&tool, "-h"), "COMMAND [options]\n\nRun `some-tool help COMMAND`"));
     tool.commands = default_first;
-    tool.alike = SERVE | LIST;
     tool.usage = "[FILE]";
     tool.overview = (const struct cli_summary[]){
         {"Others", NULL}, {"list, drop", "Manage"}, {"--url", "Where"}, {NULL, NULL}};

@@ -276,7 +276,7 @@ static void the_client_gets_its_settings_and_signals(void **unused)
         {"SHOW=1 nonce", 0,
          "coordinator=http://coordinator.invalid da=http://da.invalid|timeout=600 gas=0 environment=1 "
          "cancelled=0|remark|caution|stage|!step"},
-        {"SHOW=1 FAILS=IO DSDN_DA=d rent --coordinator c --token-file t --public-da p --fallback f "
+        {"SHOW=1 FAILS=IO DSDN_DA=d rent renew --coordinator c --token-file t --public-da p --fallback f "
          "--trusted-header h --trusted-state s --timeout 7 --gas-price 8",
          2, "coordinator=c da=d token=t public=p fallback=f header=h state=s|timeout=7 gas=8"},
         {"DSDN_IDS=0.1.0 link a -o b", 1, "DSDN_IDS is no longer supported"},
@@ -359,7 +359,7 @@ static void keys_are_split_and_never_replaced(void **unused)
         {"keys --key back --json", 0, "\"public_key\"|\"key_file\":\"back\""},
         {"key back --json", 0, "\"public_key\"|\"key_file\":\"back\""},
         {"keys burn", 1, "unknown subcommand"},
-        {"keys --shares 2", 0, "without `share`"},
+        {"keys --shares 2", 1, "without `share`"},
         {"draft a --author BOB", 1, "needs --genesis and --author"},
         {"sign a", 1, "--key is missing"},
         {"help sign", 0, "secret key file|!the key in --home"},
@@ -394,7 +394,7 @@ static void s3_keys_have_a_scope(void **unused)
         {"s3 key remove w", 0, ""},
         {"s3 key list", 0, "!read-write"},
         {"s3 key add x --prefix p{1025}", 1, "longer than 1024"},
-        {"s3 key list --endpoint http://h/path", 1, "--endpoint must be"},
+        {"s3 key add a --endpoint http://h/path", 1, "--endpoint must be"},
         {"s3 key list --json", 0,
          "\"name\":\"r\",\"access_key_id\"|\"buckets\":\"one,two\",\"prefix\":\"p/\",\"write\":false,\"admin\":false}"},
         {"s3 key add j --endpoint http://h:443 --json", 0,
@@ -413,9 +413,9 @@ static void s3_keys_have_a_scope(void **unused)
         {"s3 presign two", 1, "takes BUCKET/KEY"},
         {"s3 key add long --prefix p{1024}", 0, ""},
         {"s3 key add n{300}", 1, "has at most"},
-        {"s3 key list --endpoint h:1", 1, "--endpoint must be"},
-        {"s3 key list --endpoint http://h{505}", 1, "--endpoint must be"},
-        {"s3 key list --endpoint http://h:x", 1, "--endpoint must be"},
+        {"s3 key add a --endpoint h:1", 1, "--endpoint must be"},
+        {"s3 key add a --endpoint http://h{505}", 1, "--endpoint must be"},
+        {"s3 key add a --endpoint http://h:x", 1, "--endpoint must be"},
         {"s3 init --home d", 1, "has no key yet"},
         {"s3 init --key none", 2, "none"},
     };

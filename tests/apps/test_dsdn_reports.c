@@ -150,7 +150,7 @@ static void each_query_gets_its_subject(void **unused)
         {"delegations history x", 1, "!rewards of"},
         {"invoice 1970-01", 0, "invoice of BOB|as text|!as CSV|space 1 are on its own invoice"},
         {"invoice --owner CAROL --csv", 0, "invoice of CAROL|as CSV|!as text|!space 1"},
-        {"invoice --csv --json", 0, "as text"},
+        {"invoice --csv --json", 1, "--csv has no effect"},
         {"invoice x", 1, "!invoice of"},
         {"validators", 0, "all validators|!validator"},
         {"validators v", 0, "validator DAVE|!all"},

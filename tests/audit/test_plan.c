@@ -255,7 +255,7 @@ static void unused_checkpoints_have_a_reason(void **state)
         {"--verify --checkpoints DIR --from genesis", SOURCE_ARCHIVE, ""},
         {"--verify --checkpoints DIR --to seq:9", SOURCE_DAYS, ""},
         {"--verify --to seq:9", SOURCE_ARCHIVE, ""},
-        {"--verify --checkpoints DIR --jobs 1", SOURCE_ARCHIVE, "one thread"},
+        {"--verify --checkpoints DIR --jobs 1", SOURCE_ARCHIVE, ""},
         {"--verify --checkpoints DIR --from seq:2", SOURCE_ARCHIVE, "--from"},
         {"--verify --checkpoints DIR --to seq:9", SOURCE_ARCHIVE, "--to"},
         {"--verify --checkpoints DIR --follow", SOURCE_DIRECTORY, "--follow"},

@@ -16,15 +16,15 @@ static void limits_have_the_defaults_of_their_kind(void **unused)
     succeeds(load(PROGRAM(succeeding, PLAIN)));
     assert_true(job.asks.kind == DSDN_WORK_WASM && job.asks.replicas == 1 && job.asks.steps_max == 10000000000 && job.asks.memory_mb == 256);
     assert_string_equal(rig.notices, "");
-    succeeds(load(PROGRAM(succeeding, .steps = 9, .nodes = 3, .seconds = 1, .memory_mb = 1, .processes = 2)));
+    succeeds(load(PROGRAM(succeeding, .steps = 9, .nodes = 3, .memory_mb = 1)));
     assert_true(job.asks.replicas == 3 && job.asks.steps_max == 9 && job.asks.memory_mb == 256 && job.asks.cpu == 1);
-    assert_has(rig.notices, "--seconds has no effect");
     assert_has(rig.notices, "--memory is either 64 or 256 for WebAssembly; this module gets 64 MiB");
-    assert_has(rig.notices, "--processes has no effect");
-    succeeds(load(PROGRAM(linux_program, .steps = 9)));
+    fails(USAGE, "--seconds has no effect", load(PROGRAM(succeeding, .seconds = 1)));
+    fails(USAGE, "--processes has no effect", load(PROGRAM(succeeding, .processes = 2)));
+    fails(USAGE, "--steps has no effect", load(PROGRAM(linux_program, .steps = 9)));
+    succeeds(load(PROGRAM(linux_program, PLAIN)));
     assert_true(job.asks.kind == DSDN_WORK_VM && job.asks.replicas == 2 && job.asks.steps_max == 60 * SECOND_NS);
     assert_true(job.asks.memory_mb == 256 && job.asks.cpu == 1);
-    assert_has(rig.notices, "--steps has no effect");
     succeeds(load(PROGRAM(linux_program, .nodes = 1, .seconds = 5, .memory_mb = 7, .processes = 65535)));
     assert_true(job.asks.replicas == 1 && job.asks.steps_max == 5 * SECOND_NS && job.asks.memory_mb == 7 && job.asks.cpu == 65535);
 }

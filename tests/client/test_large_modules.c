@@ -21,13 +21,18 @@ static void keep_notice(void *self, enum dsdn_notice_level level, const char *te
     snprintf(notices + strlen(notices), sizeof notices - strlen(notices), "%s\n", text);
 }
 
-static void load(struct job *j, struct dsdn_view module, uint32_t memory_mb)
+static int try_load(struct job *j, struct dsdn_view module, uint32_t memory_mb)
 {
     static const struct dsdn_options client = {.struct_size = sizeof client, .notice = keep_notice};
     const struct dsdn_run_options options = {
         .struct_size = sizeof options, .program_bytes = module.bytes, .program_len = module.len, .memory_mb = memory_mb};
     *notices = 0;
-    if (client_job_load(j, &client, &options, true, &error)) fail_msg("%s", error.message);
+    return client_job_load(j, &client, &options, true, &error);
+}
+
+static void load(struct job *j, struct dsdn_view module, uint32_t memory_mb)
+{
+    if (try_load(j, module, memory_mb)) fail_msg("%s", error.message);
 }
 
 static void expect(struct dsdn_view module, uint32_t memory_mb, uint32_t pages, bool large, const char *notice)
@@ -50,7 +55,10 @@ static void a_bare_module_is_large_by_its_import_or_its_initial_memory(void **un
 {
     (void)unused;
     expect(wat("(memory 1024)" BARE_GROWS), 0, 1024, false, "--memory 256 raises");
-    expect(wat("(memory 1)" BARE_GROWS), 256, 1024, false, "--memory has no effect");
+    struct job j;
+    assert_int_equal(try_load(&j, wat("(memory 1)" BARE_GROWS), 256), DSDN_E_USAGE);
+    assert_non_null(strstr(error.message, "--memory has no effect"));
+    client_job_close(&j);
     expect(wat("(memory 1025)" BARE_GROWS), 0, 4096, true, "at most 256 MiB");
     expect(wat("(import \"dsdn\" \"large_memory\" (func (result i32))) (memory 1 2000)" BARE_GROWS), 0, 2000, true, "");
 }

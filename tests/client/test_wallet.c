@@ -377,8 +377,9 @@ static void stake_and_jail(void **unused)
     says(w.json.bytes, "below_minimum");
     DOES(ALICE, UNSTAKE, NULL, "all");
     assert_int_equal(w.plan.preview.due_ms - w.chain.time_ms, DSDN_SETTING(state(), unbonding_ms));
-    DOES(ALICE, NODE_STAKE, address(DAVE), ".5");
-    assert_int_equal(plan(ALICE, REQUEST(NODE_UNSTAKE, .target = address(DAVE), .value = "1")), DSDN_E_AUTHORITY);
+    REFUSES(ALICE, NODE_STAKE, address(DAVE), ".5", "must not begin with a point");
+    DOES(ALICE, NODE_STAKE, address(DAVE), "0.5");
+    assert_int_equal(plan(ALICE, REQUEST(NODE_UNSTAKE, .target = address(DAVE), .value = "1")), DSDN_E_USAGE);
     window(0);
     dsdn_standing_edit(state(), dsdn_standing_find(state(), key(VALIDATOR)))->jailed_until = w.chain.time_ms + HOUR;
     REFUSES(ALICE, DELEGATE, "one", "100", "VALIDATOR_JAILED");
@@ -687,7 +688,7 @@ static void a_stake_keeps_its_role_and_answers_for_its_node(void **unused)
     REFUSES(ALICE, DELEGATE, address(DAVE), "100", "the key of a node");
     chain_node(&w.chain, (uint8_t[32]){0xab, 0xcd, 0xef, 1}, DSDN_NODE_ROLE_COORDINATOR, 0, DSDN_NODE_ACTIVE);
     REFUSES(ALICE, NODE_STAKE, "abcdef01", "1", "is a coordinator");
-    assert_int_equal(plan(ALICE, REQUEST(NODE_STAKE, .target = node, .value = "5000")), DSDN_E_AUTHORITY);
+    assert_int_equal(plan(ALICE, REQUEST(NODE_STAKE, .target = node, .value = "5000")), DSDN_E_INCOMPLETE);
     REFUSES(ALICE, NODE_UNSTAKE, node, "1", "STAKE_UNKNOWN");
     DOES(ALICE, NODE_STAKE, node, "2nusa");
     assert_true(w.plan.preview.amount == 2 * TOKEN && dsdn_equal32(w.plan.preview.target, key(DAVE)));

@@ -43,7 +43,7 @@ add_nodes() { # MACHINE...
     local name codes=
     for name; do new_node "$name"; done
     for name; do codes+=" $(adoption_code "$name")"; done
-    must laptop "dsdn node adopt $codes"
+    must laptop "dsdn node adopt --yes $codes"
 }
 
 upload() { must laptop "head -c 200000 /dev/urandom >$1; dsdn upload $*"; } # NAME OPTION...

@@ -78,7 +78,7 @@ alerts() { # ALERT [TARGET]: it fires, and the section names it
 }
 
 play() { # NUMBER MACHINE [NAME=VALUE...]: every command of that block succeeds
-    must "$2" "set -u -o pipefail; $(commands $runbook "$section" "$1")" "${@:3}"
+    must "$2" "set -u -o pipefail; $(confirmed "$(commands $runbook "$section" "$1")")" "${@:3}"
     played[$1]=1
 }
 

@@ -61,6 +61,9 @@ override() {
     done
 }
 
+# Prints a command of the manual with --yes, if it would ask its reader.
+confirmed() { sed -E 's/\bdsdn node adopt /&--yes /' <<<"$1"; }
+
 # A misspelled check would otherwise pass.
 command_not_found_handle() { fail "$1: command not found" >&2; return 127; }
 

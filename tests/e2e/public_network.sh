@@ -62,8 +62,9 @@ take_result() { # HOST COMMAND
 }
 
 run_step() { # COMMAND HOST...: on all of them at once
-    local command=$1 host
+    local command host
     local -A running
+    command=$(confirmed "$1")
     for host in "${@:2}"; do
         case $command in
         *' &')

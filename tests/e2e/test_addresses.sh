@@ -60,23 +60,23 @@ refuses 2 "no node whose id" dsdn why dsdn://photos/a zz
 for command in status verify why; do refuses 2 "nothing" dsdn $command dsdn://photos/nothing; done
 
 # ---- lock ----
-refuses 1 "whole bucket" dsdn lock dsdn://photos/a 1d
+refuses 1 "Add --yes" dsdn lock dsdn://photos/a 1d
 ends 0 dsdn lock dsdn://photos/a 1d --dry-run
 says "all of dsdn://photos as it is now: 3897 bytes in 3 files"
 says "would be locked until"
 ends 6 dsdn bucket locks photos --json
 is '.locks == []'
-ends 0 dsdn lock dsdn://photos 1d
+ends 0 dsdn lock --yes dsdn://photos 1d
 says "3897 bytes in 3 files"
 lacks "also operates" err
 ends 0 dsdn bucket recover photos --before now -o back --node "$(dsdn key dev/node-1/key)@127.0.0.1:$(free_port)"
 cmp photos/a back/a || fail "the lock does not cover the file"
 refuses 1 "--node" dsdn get dsdn://photos/a --node 127.0.0.1:1
-ends 0 dsdn upload c --lock 1d --home dev/operator
+ends 0 dsdn upload c --lock 1d --yes --home dev/operator
 says "also operates" err
 
 mkdir server && head -c 2000000 /dev/urandom >server/disk
-ends 0 dsdn backup server dsdn://server --lock 1d
+ends 0 dsdn backup server dsdn://server --lock 1d --yes
 ends 0 dsdn bucket status server --json
 is '.stored_bytes > 2000000 and .stored_bytes < 2200000 and .copies == 3' # it was sent once
 

@@ -36,7 +36,7 @@ start_validator v1 --rerun-memory 64
 
 for name in "${workers[@]}"; do
     port[$name]=$(free_port)
-    succeeds as "$name-operator" stake "${key[$name]}" 1000
+    succeeds as "$name-operator" stake --yes "${key[$name]}" 1000
     succeeds dsdn-node init --data "$name" --genesis genesis.json --zone "$name" --address "127.0.0.1:${port[$name]}" --capacity 1 \
         --operator-key "$name-operator.key" --nonce 2 --coordinator "$http" --post
 done

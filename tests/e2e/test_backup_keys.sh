@@ -24,7 +24,7 @@ echo forged >forged/inbox
 
 # ---- what is about to be locked is not also leased for 30 days ----
 head -c 120000000 /dev/zero >large
-first_price() { dsdn backup large dsdn://large --lock 30d --home stranger "$@" 2>&1 | grep -o 'up to [0-9.]*' | tr -dc 0-9; }
+first_price() { dsdn backup large dsdn://large --lock 30d --yes --home stranger "$@" 2>&1 | grep -o 'up to [0-9.]*' | tr -dc 0-9; }
 ((10#$(first_price) < 10#$(first_price --days 30))) || fail "the lease is prepaid"
 rm large
 
@@ -53,13 +53,13 @@ refuses 1 "could take" dsdn sync forged dsdn://private --space "$space"
 
 # ---- the limit ----
 refuses 6 "no lock" dsdn backup --monitor "$address" --lock 2d --home stranger
-refuses 6 "dsdn backup enrol web --limit" dsdn backup web.files --lock 2d --home web
+refuses 6 "dsdn backup enrol web --limit" dsdn backup web.files --lock 2d --yes --home web
 says "nothing was uploaded" err
 ends 0 dsdn backup enrol web --limit 2.5
 [ ! -s out ] || fail "a new limit has printed the ticket"
-ends 0 dsdn backup web.files --lock 2d --quiet --home web
+ends 0 dsdn backup web.files --lock 2d --yes --quiet --home web
 says "the limit pays for only about" err
-ends 0 dsdn backup mail.files --lock 2d --quiet --home mail
+ends 0 dsdn backup mail.files --lock 2d --yes --quiet --home mail
 [ ! -s err ] || fail "an ample limit draws a warning: $(<err)"
 ends 0 dsdn backup --check --home web
 ends 0 dsdn backup --check web --home laptop
@@ -84,14 +84,14 @@ refuses 6 "shorter lock than --lock" dsdn backup --check mail --lock 3d --daily
 refuses 6 "shorter lock than --lock" env -i -C / /bin/sh -c "$(crontab -l | cut -d' ' -f6-)"
 ends 0 dsdn backup --check --stop mail
 [ -z "$(crontab -l)" ] || fail "the daily check goes on: $(crontab -l)"
-ends 0 dsdn backup mail.files --lock 2d --nightly --exclude-from <(seq 300) --home mail
+ends 0 dsdn backup mail.files --lock 2d --yes --nightly --exclude-from <(seq 300) --home mail
 refuses 1 "only its owner's key" dsdn backup --check --accept --home mail
 refuses 1 "goes with --check" dsdn backup --accept mail
 refuses 6 "now leaves out 300" dsdn backup --check mail --space $((space + 1)) --home laptop
 refuses 0 "accepted: the plan now leaves out 300" dsdn backup --check mail --accept --home laptop
 await has_rows 40 60 || fail "the standard takes $(owners_rows) rows"
 ends 0 dsdn backup --check mail
-ends 0 dsdn backup --nightly --no-exclude --home mail
+ends 0 dsdn backup --nightly --yes --no-exclude --home mail
 ends 0 dsdn backup --check mail
 await has_rows 4 20 || fail "$(owners_rows) rows are left"
 ends 0 dsdn ls
@@ -112,12 +112,12 @@ ends 2 dsdn ls "$mail_address" --home web
 refuses 1 "only one space" dsdn ls dsdn://mail --space $((space + 1)) --home web
 ends 0 dsdn rm -r dsdn://web/ --home web
 ends 0 dsdn sync forged dsdn://mail --home web
-ends 0 dsdn bucket snapshot create mail forged --lock 2d --home web
+ends 0 dsdn bucket snapshot create mail forged --lock 2d --yes --home web
 truncate -s 20G forged/large
 refuses 6 "the limit of 2.5" dsdn sync forged dsdn://mail --home web
 
 ends 0 dsdn backup --revoke web --home laptop
-refuses 6 "is revoked" dsdn backup web.files --lock 2d --home web
+refuses 6 "is revoked" dsdn backup web.files --lock 2d --yes --home web
 refuses 1 "is revoked" dsdn backup --install-key web.ticket --home stranger
 refuses 1 "could take" dsdn bucket fund 1 --space "$space"
 refuses 1 "could take" dsdn rent limit 5 --space "$space"

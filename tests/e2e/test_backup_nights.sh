@@ -51,7 +51,7 @@ seq 60000 | split -l 200 - server/etc/
 head -c 3000000 /dev/urandom | split -b 500000 - server/photos/
 truncate -s 8M server/image
 trade 10000
-ends 0 dsdn backup server dsdn://web --with restic --copies 3 --lock 30d --nightly
+ends 0 dsdn backup server dsdn://web --with restic --copies 3 --lock 30d --yes --nightly
 
 # The local repository is a copy, so that it cuts files at the same places.
 ends 0 dsdn sync dsdn://web local

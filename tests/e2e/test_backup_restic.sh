@@ -53,7 +53,7 @@ add_row
 
 # ---- refusals ----
 balance=$(dsdn balance)
-refuses 2 "install the package restic" env PATH="$DSDN_BIN" dsdn backup server dsdn://web --with restic --lock 2d
+refuses 2 "install the package restic" env PATH="$DSDN_BIN" dsdn backup server dsdn://web --with restic --lock 2d --yes
 refuses 1 "only restic" dsdn backup server dsdn://web --with tar
 ends 0 dsdn backup server dsdn://web --with restic --dry-run
 [ "$(dsdn balance)" = "$balance" ] || fail "a refusal or a dry run has cost tokens"
@@ -62,7 +62,7 @@ says "1 file copied" err
 refuses 1 "needs one of its own" dsdn backup mail dsdn://plain --with restic
 
 # ---- two nights ----
-RESTIC_PASSWORD_FILE=/dev/null ends 0 dsdn backup server mail dsdn://web --with restic --lock 2d --exclude '*.tmp' --nightly
+RESTIC_PASSWORD_FILE=/dev/null ends 0 dsdn backup server mail dsdn://web --with restic --lock 2d --yes --exclude '*.tmp' --nightly
 mv server/photos server/archive && add_row
 ends 0 dsdn backup --plan web --json
 (($(number bytes out) < 100000)) || fail "the second night has stored too much: $(<out)"
@@ -109,5 +109,5 @@ kill $server
 wait $server || fail "the server does not end in order: $(<serving)"
 
 # ---- the timer begins a new repository ----
-ends 0 dsdn backup --nightly dsdn://web --drop mail
+ends 0 dsdn backup --nightly --yes dsdn://web --drop mail
 restores 0 2

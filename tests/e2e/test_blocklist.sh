@@ -33,7 +33,7 @@ audited() { jq -r 'select(.type == "manifest") | .action' v1/audit.jsonl | uniq 
 address=127.0.0.1:$(free_port)
 node_init=(dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1)
 succeeds "${node_init[@]}" --operator "${key[reserve]}"
-succeeds as reserve stake "$(dsdn key node/key)" 500
+succeeds as reserve stake --yes "$(dsdn key node/key)" 500
 succeeds "${node_init[@]}" --operator-key reserve.key --nonce 2 --coordinator "$http" --post
 node_run=(dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 100 --listen "$address" --http 127.0.0.1:0)
 launch node "${node_run[@]}"

@@ -61,7 +61,7 @@ is_read_by first-reader
 
 for n in "${holders[@]:0:4}"; do "$run" wipe "$n" >/dev/null; done
 await is_repaired || fail "the pieces are not rebuilt: $(cat out err)"
-ends 0 dsdn bucket snapshot create films night --lock 1d
+ends 0 dsdn bucket snapshot create films night --lock 1d --yes
 for n in "${holders[@]:4:4}"; do "$run" kill "$n"; done
 is_read_by second-reader
 new_home rescuer

@@ -42,7 +42,7 @@ ln -s tool files/link
 ends 0 dsdn sync files dsdn://files --space 1
 refuses 6 "holds no seal" dsdn bucket locks files --space 1
 refuses 1 "such as 90d" dsdn bucket snapshot create files night --lock 90 --space 1
-ends 0 dsdn bucket snapshot create files night --lock 90d --space 1 --json
+ends 0 dsdn bucket snapshot create files night --lock 90d --yes --space 1 --json
 says "cannot be undone" err
 is '.locked_bytes > 3000000 and .locked_until_ms > 1000 * (now + 89 * 86400)'
 ends 0 dsdn bucket snapshot list files --space 1 --json
@@ -67,7 +67,7 @@ monday=$(header x-amz-version-id)
 ends 0 dsdn bucket flush
 is_sealed dumps/db || fail "a flush did not seal"
 s3 403 DELETE "dumps/db?versionId=$monday" -H x-amz-bypass-governance-retention:true
-ends 0 dsdn bucket snapshot create dumps monday --lock 1d
+ends 0 dsdn bucket snapshot create dumps monday --lock 1d --yes
 
 s3 200 PUT dumps/db -d tuesday
 stop_gateway -KILL

@@ -108,7 +108,7 @@ ends 0 dsdn-replay bisect log.dsdn --catalogue v1.so --catalogue row.so --to seq
 
 # ---- the sequencer
 port=$(free_port)
-serve=(dsdn-coordinator serve --mock-da --data data --port "$port" --delay 1 --poll 20)
+serve=(dsdn-coordinator serve --mock-da --data data --port "$port")
 start() {
     "${serve[@]}" "$@" >started 2>sequencer.log &
     sequencer=$!

@@ -33,8 +33,8 @@ refuses 1 'did you mean `dsdn bucket unshare`' "$bin/dsdn" unshare
 ends 0 "$bin/dsdn-replay" export --help
 says 'start at a date or time, genesis, seq:N, height:N or checkpoint:FILE' out
 
-# What a released version took without using it is still taken.
-ends 0 "$bin/dsdn-coordinator" estimate --poll 100 --quiet
+# An option that a command does not use is refused.
+refuses 1 'is not an option of `dsdn-coordinator estimate`' "$bin/dsdn-coordinator" estimate --poll 100
 ends 0 "$bin/dsdn-devnet" --seed ours --version
 refuses 1 'is not an option of `dsdn-coordinator health`' "$bin/dsdn-coordinator" health --poll 100
 refuses 2 'at http://127.0.0.1:1:' "$bin/dsdn-coordinator" --coordinator-url http://127.0.0.1:1 health

@@ -56,8 +56,7 @@ for data in '' '={1}'; do
     done
 done
 refuses 4 "text is not a WebAssembly module" dsdn run text --local
-ends 0 dsdn run words.wasm --local --seconds 5
-says "--seconds has no effect" err
+refuses 1 "--seconds has no effect" dsdn run words.wasm --local --seconds 5
 refuses 2 "writing nodir/x" dsdn run words.wasm -o nodir/x # before any network is asked for
 dsdn-replay exec run words.wasm --input text >out || fail "exec run"
 grep -q "^returned 0 after [0-9]* steps, with 18 bytes of output$" out || fail "exec run: $(cat out)"
@@ -279,7 +278,7 @@ await cmp -s "$right/said" "$again/said" || fail "node 4 keeps its wrong result"
 coordinator=$(text listening network/coordinator.out)
 install -d -m 700 big && big=$(dsdn key big/key)
 refuses 1 "needs a stake of 5000.00000000 tokens" dsdn node register --datacenter --zone hall --addr 127.0.0.1:1 --node-key big/key
-ends 0 dsdn stake "$big" 5000
+ends 0 dsdn stake --yes "$big" 5000
 ends 0 dsdn-node init --data big --genesis network/genesis.json --zone hall --address 127.0.0.1:1 --capacity 1 --datacenter \
     --operator "$(dsdn keys)" --nonce "$(dsdn nonce --home poor --owner "$(dsdn keys)")"
 ends 0 dsdn sign big/registration --key "$DSDN_HOME/key" -o bundle

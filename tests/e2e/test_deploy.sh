@@ -275,8 +275,7 @@ END
 dsdn deploy reactor --json >out 2>err
 detail_is ".program == \"$(dsdn link reactor/reactor.wasm -o initialized.wasm --check)\""
 ends 17 dsdn exec reactor
-ends 0 dsdn estimate draft/index.html --steps 5
-says "--steps has no effect" err
+refuses 1 "--steps has no effect" dsdn estimate draft/index.html --steps 5
 
 # ---- the key alone ----
 ends 0 dsdn status --json

@@ -68,7 +68,7 @@ if can_run "a receipt and a ledger" wasi; then
 
     clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$root/examples/ledger" "$root/examples/ledger/tickets.c" -o tickets.wasm
     port=$(free_port)
-    dsdn-coordinator serve --mock-da --catalogue tickets.wasm --data ledger --port "$port" --delay 1 --poll 20 >ledger.out 2>ledger.log &
+    dsdn-coordinator serve --mock-da --catalogue tickets.wasm --data ledger --port "$port" >ledger.out 2>ledger.log &
     sequencer=$!
     until_says listening ledger.out
     echo '{"type": "TicketIssued", "payload": {"seat": 7, "valid_s": 86400}}' >issue.json

@@ -16,8 +16,8 @@ head -c 1500000 /dev/urandom >film
 for code in 8 8+ +4 8+4x; do refuses 1 "such as 8+4" dsdn upload film --erasure $code; done
 for code in 0+4 8+0 12+5 99999999999999999999+1; do refuses 1 "at most 16 pieces" dsdn upload film --erasure $code; done
 refuses 6 "needs 12 nodes, but only 4" dsdn upload film --erasure 8+4
-ends 0 dsdn estimate film --erasure 2+2 --copies 2
-says "--copies has no effect" err
+refuses 1 "--copies has no effect" dsdn estimate film --erasure 2+2 --copies 2
+ends 0 dsdn estimate film --erasure 2+2
 says "7 pieces"
 
 ends 0 dsdn upload film --erasure 2+2

@@ -75,7 +75,7 @@ succeeds dsdn init --home operator --genesis genesis.json --coordinator "$http" 
 init=(dsdn-node init --data node --genesis genesis.json --zone berlin-1 --address "127.0.0.1:$(free_port)" --capacity 1)
 succeeds "${init[@]}" --operator "$operator"
 id=$(dsdn key node/key)
-succeeds dsdn stake "$id" 500 --home operator --key operator.key
+succeeds dsdn stake --yes "$id" 500 --home operator --key operator.key
 succeeds "${init[@]}" --operator-key operator.key --nonce 2 --coordinator "$http" --post
 dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --listen "${init[9]}" --http 127.0.0.1:0 \
     >node.out 2>node.log </dev/null &

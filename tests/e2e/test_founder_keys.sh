@@ -91,7 +91,7 @@ add_node() { # NAME OPERATOR
     address=127.0.0.1:$(free_port)
     succeeds dsdn-node init --data "$1" --genesis genesis.json --zone "$1" --address "$address" --capacity 1 --operator "${key[$2]}"
     key[$1]=$(dsdn key "$1/key")
-    succeeds as "$2" stake "${key[$1]}" 500
+    succeeds as "$2" stake --yes "${key[$1]}" 500
     succeeds as "$2" node register --node-key "$1/key" --zone "$1" --addr "$address" --capacity-gb 1
     launch "$1" dsdn-node run --data "$1" --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --poll 100 \
         --listen "$address" --http 127.0.0.1:0
@@ -169,7 +169,7 @@ diff <(rows founder | jq -r .key | sort) <(for name in n{1..5}; do echo "${key[$
 
 # ---- the founders raise the price, which an extension of a lock shows apart ----
 head -c 1000000 /dev/urandom >ledger
-succeeds as first upload ledger --copies 2 --lock 1y
+succeeds as first upload ledger --copies 2 --lock 1y --yes
 ends 0 as first lock ledger 2y --dry-run
 ! grep repricing err || fail "the price has not changed"
 repriced() { as first lock ledger 2y --dry-run 2>&1 | grep -q "repricing the time"; }

@@ -158,7 +158,7 @@ gov v2 proposals >>out
 ! grep -q $'\033' out || fail "a user's text reaches the terminal"
 # The founders sign one by one.  On a slow machine the vote may end first, which forfeits the deposit too.
 if gov ann veto $unwanted spam --approver "${key[ben]}" -o draft.json 2>err; then
-    succeeds dsdn approve draft.json --key ben.key -o draft.json
+    succeeds dsdn approve --yes draft.json --key ben.key -o draft.json
     succeeds dsdn sign draft.json --key ann.key -o bundle
     succeeds curl -sf --data-binary @bundle "$http/bundles"
 fi

@@ -28,12 +28,12 @@ all_refused() { [ "$(refusals)" = $((5 * $(wc -l <before))) ]; } # an object, it
 mkdir photos server
 for file in ledger contract unlocked photos/a server/b; do head -c 200000 /dev/urandom >$file; done
 month=$((($(date +%s) + 29 * 86400) * 1000))
-ends 0 dsdn upload ledger --lock 30d
+ends 0 dsdn upload ledger --lock 30d --yes
 ends 0 dsdn upload contract unlocked
-ends 0 dsdn lock contract 30d
+ends 0 dsdn lock --yes contract 30d
 ends 0 dsdn sync photos dsdn://photos
-ends 0 dsdn bucket snapshot create photos kept --lock 30d
-ends 0 dsdn backup server dsdn://web --lock 30d
+ends 0 dsdn bucket snapshot create photos kept --lock 30d --yes
+ends 0 dsdn backup server dsdn://web --lock 30d --yes
 ends 0 dsdn bucket verify web server
 ends 0 dsdn rent
 says "when its locks end, your locked data costs" err

@@ -24,7 +24,7 @@ for server in plain restic; do
     must dsdn backup enrol $server --limit 100 -o $server.ticket
     must dsdn init --join "$ticket" --home $server
     must dsdn backup --install-key $server.ticket --home $server
-    must dsdn backup etc srv --lock 30d --nightly --home $server "${mode[@]}"
+    must dsdn backup etc srv --lock 30d --yes --nightly --home $server "${mode[@]}"
     passes_in_silence $server --lock 30d
 done
 

@@ -171,7 +171,7 @@ END
 answers 0 '.nonce == "18446744073709551615" and (.draft | fromjson | type == "object")' \
     dsdn draft upgrade.json --genesis network/genesis.json --author "$other" --nonce 18446744073709551615 --json
 detail .draft >draft.json
-answers 0 '.draft_file == "draft.json" and .events == 1' dsdn approve draft.json --key other.key -o draft.json --json
+answers 0 '.draft_file == "draft.json" and .events == 1' dsdn approve --yes draft.json --key other.key -o draft.json --json
 answers 0 '.bundle == null' dsdn sign draft.json --key other.key --json
 detail .bundle_base64 | base64 -d | cmp -s - <(dsdn sign draft.json --key other.key) || fail "the encoded bundle differs"
 touch new/dsdn.toml

@@ -31,7 +31,7 @@ refuses 2 "no key in nowhere/key" "$dsdn" address --home nowhere
 
 # ---- shares
 refuses 1 "-o FILE" "$dsdn" keys share
-refuses 2 "--output has no effect without \`share\`" "$dsdn" keys -o x --key nothing
+refuses 1 "--output has no effect without \`share\`" "$dsdn" keys -o x --key nothing
 refuses 1 "not 4 of 3" "$dsdn" keys share -o x --needed 4
 ends 0 "$dsdn" keys share -o share --shares 5 --needed 3
 [ "$(stat -c %a share-1 share-5 | sort -u)" = 600 ] || fail "others can read the shares"

@@ -124,7 +124,7 @@ if can_run "the mirror" postgres; then
     [ "$(sql "SELECT count(*) FROM wrong.loan")" = 7 ] || fail "the mirror keeps the state of a wrong module"
     ends 0 dsdn-replay export library/story --catalogue v1.so -o story.dsdn
     for rules in fine v1; do
-        ends 0 dsdn-mirror --log story.dsdn --data fines --schema fines --listen 127.0.0.1:0 --once --catalogue $rules.so
+        ends 0 dsdn-mirror --log story.dsdn --schema fines --listen 127.0.0.1:0 --once --catalogue $rules.so
     done
     [ "$(sql "SELECT max(fine) FROM fines.loan")" = 5 ] || fail "the mirror keeps the rows of a wrong module"
 fi

@@ -15,7 +15,7 @@ module() { # NAME [FLAG...]
     succeeds cc -shared -fPIC "${@:2}" -I"the sources" -I"$root" -I"$bin/../include" "the sources/library.c" -o "$1.so"
 }
 port=$(free_port)
-serve=(dsdn-coordinator serve --mock-da --data data --port "$port" --delay 1 --poll 20)
+serve=(dsdn-coordinator serve --mock-da --data data --port "$port")
 start() {
     rm -f started
     "${serve[@]}" --catalogue "$@" >started 2>sequencer.log &

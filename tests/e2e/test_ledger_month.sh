@@ -162,7 +162,7 @@ ends 0 dsdn-replay fixture extract all.dsdn --from "seq:$first" --to "seq:$renew
 ends 0 dsdn-replay fixture check incident
 ends 3 dsdn-replay fixture check incident --catalogue v3.wasm
 if [ -n "${pid[mirror]:-}" ]; then
-    ends 0 dsdn-mirror --log all.dsdn --data whole --schema whole --listen 127.0.0.1:0 --once
+    ends 0 dsdn-mirror --log all.dsdn --schema whole --listen 127.0.0.1:0 --once
     mirrors "SELECT sum(renewals) FROM whole.loan" 6 || fail "the mirror of an archive"
 fi
 

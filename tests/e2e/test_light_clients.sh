@@ -57,7 +57,7 @@ for n in 1 2 3; do
     until_says 'dsdn node adopt' "n$n.err"
     codes+=("$(sed -n 's/.*run: dsdn node adopt //p' "n$n.err" | tail -1)")
 done
-succeeds dsdn node adopt "${codes[@]}" --home operator
+succeeds dsdn node adopt --yes "${codes[@]}" --home operator
 [ $failed = 0 ] || exit 1
 
 # ---- files, buckets and payments ----

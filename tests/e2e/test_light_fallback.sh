@@ -47,7 +47,7 @@ for n in 1 2 3; do
     until_says 'dsdn node adopt' "n$n.err"
     codes+=("$(sed -n 's/.*run: dsdn node adopt //p' "n$n.err" | tail -1)")
 done
-succeeds dsdn node adopt "${codes[@]}" --home full
+succeeds dsdn node adopt --yes "${codes[@]}" --home full
 for home in get ls balance bucket sdk; do
     new_home $home "$(ticket)"
     await is_light $home "1 of 1" || fail "the home is not light: $(<err)"

@@ -26,14 +26,15 @@ refuses 1 "single files" dsdn upload junk folder --lock 1d
 refuses 1 "single files" dsdn upload junk dsdn://bucket --lock 1d
 truncate -s 400G sparse # too large even with the largest chunks
 ends 0 dsdn upload ledger --lock 1d --dry-run
-dsdn upload sparse --lock 1d >out 2>err && fail "a file with too many chunks was locked"
+dsdn upload sparse --lock 1d --yes >out 2>err && fail "a file with too many chunks was locked"
 says "at most 256" err
 [ "$(balance)" = "$before" ] || fail "a refused lock cost tokens"
 
 ends 0 dsdn estimate ledger --lock 1y --json
 [ "$(jq -r .details.deposit out)" = 11000000 ] || fail "the deposit of 11 rows is not quoted: $(<out)"
 quoted=$(jq '.details | [.rent_due, .fee, .lock | tonumber] | add' out)
-ends 0 dsdn upload ledger --lock 1y --quiet
+refuses 1 "Add --yes" dsdn upload ledger --lock 1y
+ends 0 dsdn upload ledger --lock 1y --yes --quiet
 [ "$(grep -c 'cannot be undone' err)" = 1 ] || fail "the lock was not announced once: $(<err)"
 read -r object _ <out
 paid=$((before - $(balance)))
@@ -48,11 +49,11 @@ done
 refuses 6 "nobody can delete it" dsdn rm ledger
 
 end=$(lock_end ledger)
-ends 0 dsdn lock ledger 1d
+ends 0 dsdn lock --yes ledger 1d
 says "cannot be shortened" err
 ends 0 dsdn lock ledger 10y --dry-run
 [ "$(lock_end ledger)" = "$end" ] || fail "the lock has moved"
-ends 0 dsdn lock ledger 10y --json
+ends 0 dsdn lock --yes ledger 10y --json
 jq -e '.details.locked_ms > 1000 * (now + 9 * 365 * 86400)' out >/dev/null || fail "lock --json: $(<out)"
 (($(lock_end ledger) > end)) || fail "the lock was not extended"
 
@@ -67,8 +68,8 @@ dsdn get "${object:0:16}" -o - | cmp - ledger || fail "the locked version came b
 # A public file that had an earlier life.
 ends 0 dsdn upload junk --public
 ends 0 dsdn rm junk
-ends 0 dsdn upload junk --public --lock 1d
-ends 0 dsdn upload ledger --name junk --erasure 2+1 --lock 1s
+ends 0 dsdn upload junk --public --lock 1d --yes
+ends 0 dsdn upload ledger --name junk --erasure 2+1 --lock 1s --yes
 read -r brief _ <out
 refuses 6 "delete the newer versions" dsdn upload junk --public
 await dsdn rm "$brief" >out 2>err || fail "a lock did not end: $(<err)"

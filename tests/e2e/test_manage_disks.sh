@@ -34,7 +34,7 @@ follow() { # HEADING HOST [LINES]: runs that section's commands, with HOST in pl
         *disk2*' &') launch second "$host" bash -c "exec ${command% &}" ;;
         *' &') launch "$host" "$host" bash -c "exec ${command% &}" ;;
         rsync* | *status) await at "$host" bash -c "$command" >out 2>err || fail "$step: $(cat out err)" ;;
-        *) ends 0 at "$host" timeout $((4 * patience)) bash -c "$command" ;;
+        *) ends 0 at "$host" timeout $((4 * patience)) bash -c "$(confirmed "$command")" ;;
         esac
         [[ $command != *" wait "* && $command != *" shed "* ]] || says resolved out
     done
@@ -78,7 +78,7 @@ says ', 2 GiB; not registered' node1.log # half of the store's disk
 outside_says() { [ "$(at laptop curl -s -w '%{http_code}' "http://${ip[node1]}:45831$1" | tr -d '\n')" = "$2" ]; }
 await outside_says /ready '{"ready":false,"reason":{"code":"NOT_REGISTERED"}}503' || fail "no 503 from outside"
 outside_says /status 'HTTP is not served at this address.403' || fail "/status is public"
-ends 0 at laptop dsdn node adopt "$(code_in node1/node)" "$(code_in node2/node)" "$(code_in node3/node)"
+ends 0 at laptop dsdn node adopt --yes "$(code_in node1/node)" "$(code_in node2/node)" "$(code_in node3/node)"
 await outside_says '/ready?t=1' '{"ready":true,"reason":null}200' || fail "no 200 from outside"
 ends 0 at laptop curl --fail --head "http://${ip[co]}:45831/ready"
 
@@ -154,7 +154,7 @@ files_are_whole
 
 "$lab" home box randomises && "$lab" behind box attic desk && ln -s laptop desk || fail "cannot add the router"
 launch attic attic dsdn-node --join "$TICKET" --label attic --capacity 1
-ends 0 at desk dsdn node adopt "$(code_in attic/node)"
+ends 0 at desk dsdn node adopt --yes "$(code_in attic/node)"
 until_says 'reach: relayed through' attic.log
 view_shows 'node("attic").health == "ready"'
 passed "behind a router"

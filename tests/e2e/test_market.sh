@@ -33,7 +33,7 @@ start_node() {
     launch node "$1" run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 50 --listen "$address" --http 127.0.0.1:0 \
         --compute 4 --compute-linux --bid 100 --bid-linux
 }
-succeeds as operator stake "${key[node]}" 1000
+succeeds as operator stake --yes "${key[node]}" 1000
 succeeds dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1 --operator-key operator.key --nonce 2 \
     --coordinator "$http" --post
 start_node dsdn-node

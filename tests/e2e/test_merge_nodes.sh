@@ -55,7 +55,7 @@ mkdir kept
 echo one >kept/a
 ends 0 dsdn bucket create kept --versioning on
 ends 0 dsdn sync kept dsdn://kept
-ends 0 dsdn bucket snapshot create kept first --lock 2d
+ends 0 dsdn bucket snapshot create kept first --lock 2d --yes
 echo second >kept/a
 ends 0 dsdn sync kept dsdn://kept
 refuses 6 "locked volumes keep" dsdn bucket purge kept

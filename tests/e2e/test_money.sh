@@ -16,7 +16,7 @@ for server in web mail; do
     must dsdn backup enrol $server --limit 50 -o $server.ticket --home owner
     must dsdn init --home $server --join "$ticket"
     must dsdn backup --install-key $server.ticket --home $server
-    must dsdn backup files --lock 30d --quiet --home $server
+    must dsdn backup files --lock 30d --yes --quiet --home $server
     [ ! -s err ] || fail "a healthy night says: $(<err)"
 done
 

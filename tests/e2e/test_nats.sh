@@ -183,8 +183,8 @@ end coordinator KILL
 end devnet KILL
 settled=$(od -An -tu8 -j48 -N8 mirror/log/follow | tr -d ' ')
 refuses 1 "as --nats URL" dsdn-mirror --to "$url" --log mirror/log --once
-succeeds "${once[@]}" --log mirror/log --stream settled --events
-says "--events have no effect" log
+refuses 1 "--events have no effect" "${once[@]}" --log mirror/log --stream settled --events
+succeeds "${once[@]}" --log mirror/log --stream settled
 says "the stream settled is up to date; its next batch is $settled " log
 check settled mirror/log "$settled"
 says "$settled batches"

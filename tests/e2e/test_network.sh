@@ -195,7 +195,7 @@ dsdn-agent help node | grep -q '^usage: dsdn-agent node ' || fail "help does not
 dsdn-node init --data more --genesis network/genesis.json --zone room-d --address 127.0.0.1:1 --capacity 1 --operator "$(dsdn keys)" >out
 dsdn node register --zone room-d --addr 127.0.0.1:1 --node-key more/key >out 2>err && fail "a node is registered without a stake"
 grep -q "needs a stake of 500.00000000 tokens" err || fail "node register: $(cat err)"
-dsdn stake "$(dsdn key more/key)" 500 >out 2>err || fail "stake: $(cat err)"
+dsdn stake --yes "$(dsdn key more/key)" 500 >out 2>err || fail "stake: $(cat err)"
 dsdn-agent node register --zone room-d --addr 127.0.0.1:1 --capacity-gb 1 --node-key more/key >out 2>err || fail "node register: $(cat err)"
 grep -q "^$(dsdn key more/key) is registered" out || fail "node register: $(cat out)"
 dsdn node register --zone room-d --addr 127.0.0.1:1 --node-key more/key >out 2>err && fail "a node is registered twice"

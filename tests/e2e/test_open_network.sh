@@ -70,7 +70,7 @@ for step in "${steps[@]}"; do
     case $command in
     *' &') start "$host" bash -c "exec ${command% &}" ;;
     *invite*) await on "$host" bash -c "$command" >out 2>err || fail "$step: $(<err)" ;;
-    *) ends 0 on "$host" timeout "$patience" bash -c "$command" ;;
+    *) ends 0 on "$host" timeout "$patience" bash -c "$(confirmed "$command")" ;;
     esac
     case $command in
     *"keys make"*) KEY=$(<out) ;;
@@ -101,9 +101,9 @@ for route in status ready metrics; do
     ends 0 on node4 curl -s "http://127.0.0.1:45831/$route"
     ! file_has dsdnnode out || fail "/$route shows the code"
 done
-ends 1 on laptop dsdn node adopt "${code%?????}"
+ends 1 on laptop dsdn node adopt --yes "${code%?????}"
 says 'the code is incomplete' err
-ends 2 on laptop dsdn node adopt "$code"
+ends 2 on laptop dsdn node adopt --yes "$code"
 says 'cannot be reached (11.99.0.1:45831: ' err
 
 # On a terminal it asks first.
@@ -116,31 +116,31 @@ by_url=(on coordinator dsdn --home by-url)
 ends 0 "${by_url[@]}" init --genesis genesis.json --da http://127.0.0.1:26658 --token-file token.read --coordinator http://127.0.0.1:26700
 ends 0 "${by_url[@]}" keys
 second=$(<out)
-ends 6 "${by_url[@]}" node adopt "$code" --addr "$address"
+ends 6 "${by_url[@]}" node adopt --yes "$code" --addr "$address"
 says 'the account can spend 0.00000000; nothing was done' err
-ends 2 "${by_url[@]}" node adopt "$CODE1"
+ends 2 "${by_url[@]}" node adopt --yes "$CODE1"
 says 'has another operator' err
 [ ! -e node4/node/adoption.operator ] || fail "the code was used up without a transaction"
 ends 0 on laptop dsdn pay --yes "$second" 600
 
 # The node signs, but the transaction gets nowhere.  The code stays this operator's, also after a restart.
-env -C coordinator "$lab" on coordinator dsdn --home by-url node adopt "$code" --addr "$address" >out 2>err </dev/null &
+env -C coordinator "$lab" on coordinator dsdn --home by-url node adopt --yes "$code" --addr "$address" >out 2>err </dev/null &
 until_says "signed a registration for the operator $second" node4.log
 kill -9 $!
 wait $! 2>/dev/null
 start node4 dsdn-node run
 until_says "dsdn node adopt $code" node4.log
-ends 3 on laptop dsdn node adopt "$code" --addr "$address"
+ends 3 on laptop dsdn node adopt --yes "$code" --addr "$address"
 says "its code was used by $second" err
 start coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$DA" --token-file token.write --listen 127.0.0.1:26700
-ends 0 "${by_url[@]}" node adopt "$code" --addr "$address" --zone attic --capacity-gb 7
+ends 0 "${by_url[@]}" node adopt --yes "$code" --addr "$address" --zone attic --capacity-gb 7
 says "zone attic, address $address, capacity 7 GiB, stake 500.00000000 tokens" out
 says "covers only the minimum stake" err
 says 'is registered and active' out
 until_says "7 GiB; registered at $address" node4.log
 
 # Repeating it stakes nothing more.
-ends 0 on laptop dsdn node adopt "$CODE1" "$CODE2"
+ends 0 on laptop dsdn node adopt --yes "$CODE1" "$CODE2"
 [ "$(grep -c 'is registered and active' out) $(wc -l <out)" = "2 2" ] || fail "a repeated adoption printed: $(<out)"
 
 # A node notices that it is registered at another address than it has.
@@ -156,7 +156,7 @@ ln -s laptop desk # the laptop has come home
 start attic dsdn-node --join "$TICKET"
 until_says 'dsdn node adopt' attic.log
 until_says 'relays serve only registered nodes' attic.log
-ends 0 on desk dsdn node adopt "$(code_of attic)"
+ends 0 on desk dsdn node adopt --yes "$(code_of attic)"
 says "address $("$lab" address box):45831" out
 until_says 'reach: relayed through' attic.log
 must

@@ -71,7 +71,7 @@ says "reachable failed"
 began=$SECONDS port=$(free_port) http=127.0.0.1:$(free_port)
 block reference/node-registration "Without a ticket" sh |
     sed "s|https://coordinator.example.org|$DSDN_COORDINATOR_URL|; s/\(node1.example.org\|0.0.0.0\):45840/127.0.0.1:$port/
-         s/ #.*//; s/KEY/$operator/; s|NODE|\$(dsdn key node/key)|; s/^dsdn-node run/exec & --http $http/
+         s/ #.*//; s/KEY/$operator/; s|NODE|\$(dsdn key node/key)|; s/^dsdn stake/& --yes/; s/^dsdn-node run/exec & --http $http/
          s|--da URL --token-file token.read --coordinator URL|--da $DSDN_DA --coordinator $DSDN_COORDINATOR_URL|" >guide
 DSDN_HOME=$work/network/operator bash -e guide >guide.log 2>&1 </dev/null &
 guided=$!

@@ -72,15 +72,13 @@ post 200 /scheduler/config '{}'
 says '"w_cpu":10.0,"w_ram":100.0,"w_gpu":20000.0,"w_latency":1.0,"w_io":100000.0' answer
 
 # ---- options that have no effect where they are given ----
-ends 0 dsdn-coordinator node list --zone cores
-says "--zone has no effect without \`register\`" err
-ends 0 dsdn-coordinator estimate --events 5
-says "--events has no effect with \`estimate\`" err
-ends 0 dsdn-coordinator object register --hash abc --size 1 --rf 2
-says "--rf has no effect without \`placement\`" err
+refuses 1 "--zone has no effect without \`register\`" dsdn-coordinator node list --zone cores
+refuses 1 "--events is not an option" dsdn-coordinator estimate --events 5
+refuses 1 "--rf has no effect without \`placement\`" dsdn-coordinator object register --hash abc --size 1 --rf 2
+ends 0 dsdn-coordinator object register --hash abc --size 1
 ends 0 dsdn-coordinator object placement abc --rf 2
-[ ! -s err ] || fail "a warning about an option that is used: $(cat err)"
-refuses 2 "--da has no effect with \`--log\`" dsdn-mirror --to "host=$work" --log missing --da http://127.0.0.1:1 --listen 127.0.0.1:0
+[ ! -s err ] || fail "a complaint about an option that is used: $(cat err)"
+refuses 1 "--da has no effect with \`--log\`" dsdn-mirror --to "host=$work" --log missing --da http://127.0.0.1:1 --listen 127.0.0.1:0
 stop coordinator
 refuses 1 "--withdraw has no effect without \`NODE\`" env -u DSDN_COORDINATOR_URL dsdn stake --withdraw
 refuses 1 "--output has no effect without \`RECEIPT\`" env -u DSDN_COORDINATOR_URL dsdn claim -o draft
@@ -88,8 +86,7 @@ echo text >single.txt
 without_network() { env -u DSDN_COORDINATOR_URL dsdn "$@" >out 2>err </dev/null; }
 while read -r option command; do
     # shellcheck disable=SC2086 # several words
-    without_network $command "$option" 1
-    says "$option has no effect" err
+    refuses 1 "$option has no effect" env -u DSDN_COORDINATOR_URL dsdn $command "$option" 1
 done <<END
 --space get name
 --space rm name
@@ -98,13 +95,15 @@ done <<END
 --gas-price rent
 --output claim bundle
 END
+DSDN_SPACE=1 without_network get name
+! grep -q "no effect" err || fail "a variable that other commands use is refused: $(cat err)"
 without_network get dsdn://photos/a --space 1
-! grep -q "no effect" err || fail "a warning about the space of a bucket: $(cat err)"
+! grep -q "no effect" err || fail "a complaint about the space of a bucket: $(cat err)"
 without_network s3 key add ana --prefix a
-! grep -q "no effect" err || fail "a warning about the prefix of a new key: $(cat err)"
+! grep -q "no effect" err || fail "a complaint about the prefix of a new key: $(cat err)"
 refuses 1 "--from needs a daemon" env -u DSDN_COORDINATOR_URL dsdn watch --home home --from 1
 refuses 1 "must be followed by a number" dsdn stake abcdef01 --withdraw
-! grep -q "no effect" err || fail "a warning about an option that is used: $(cat err)"
+! grep -q "no effect" err || fail "a complaint about an option that is used: $(cat err)"
 
 # ---- a ceremony finds out at once that it could not save its result ----
 ceremony=(dsdn-coordinator ceremony --key one.key)

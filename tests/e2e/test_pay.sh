@@ -39,7 +39,7 @@ got=$?
 grep -q "$tokens are missing.*$(cat key)" err || fail "what lacks, and how to get it: $(cat err)"
 [ -z "$(find network/node-*/ -path '*objects*' -type f)" ] || fail "bytes moved though nobody pays"
 dsdn rent pay nothing >out 2>err && fail "a payment of nothing"
-refuses 3 BALANCE_TOO_LOW dsdn stake "$(printf '%064d' 7)" 1 --home poor
+refuses 6 BALANCE_TOO_LOW dsdn stake --yes "$(printf '%064d' 7)" 1 --home poor
 dsdn rent withdraw 1 >out 2>err && fail "rent is taken back that nobody paid: $(cat out)"
 
 # ---- a node is killed with money under way

@@ -84,7 +84,7 @@ ends 0 dsdn init --home written-home
 cmp written/dsdn.toml written-home/dsdn.toml || fail "init has changed dsdn.toml"
 start written dsdn-node run --data written --peers 127.0.0.1:0
 register=(dsdn-node init --data written --zone a --address "127.0.0.1:$(jq .port written.out)" --capacity 1 --post)
-ends 0 dsdn stake "$(text node written.out)" 500 --key user.key --home newcomer
+ends 0 dsdn stake --yes "$(text node written.out)" 500 --key user.key --home newcomer
 ends 0 "${register[@]}" --operator-key user.key --nonce "$(($(dsdn nonce --key user.key --home newcomer) - 1))"
 says '"posted":false,"queued":true' out
 await grep -q "its nonce was used before" written.log || fail "no warning of a used nonce: $(tail -3 written.log)"

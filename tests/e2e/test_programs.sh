@@ -61,8 +61,7 @@ to add" ] || fail "here: $(cat out err)"
 mkdir root && cp tool root/main
 tar --format=ustar -C root -cf tool.tar .
 [ "$(dsdn run tool.tar --local --input add -q)" = 42 ] || fail "an archive"
-ends 0 dsdn run tool --local --input add --steps 5
-says "--steps has no effect" err
+refuses 1 "--steps has no effect" dsdn run tool --local --input add --steps 5
 cp tool foreign && printf '\363' | dd of=foreign bs=1 seek=18 conv=notrunc status=none # RISC-V
 refuses 4 "built for another processor: this machine runs" dsdn run foreign --local
 refuses 4 "nodes run only x86-64 programs" dsdn run foreign

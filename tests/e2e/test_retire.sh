@@ -28,7 +28,7 @@ add_node() { # NAME [PORT to register]
     port[$1]=$(free_port)
     dsdn-node init --data "$1" --genesis genesis.json --zone "zone-$1" --address "127.0.0.1:${port[$1]}" --capacity 2 >out 2>err
     id[$1]=$(text node out)
-    succeeds operator stake "${id[$1]}" 500
+    succeeds operator stake --yes "${id[$1]}" 500
     ends 0 operator node register --node-key "$1/key" --zone "zone-$1" --addr "127.0.0.1:${2:-${port[$1]}}" --capacity-gb 2
     says "is registered and active" # the stake admits it
     run_node "$1"
@@ -124,8 +124,9 @@ ends 0 operator why "${id[c]:0:8}"
 says "cannot register again while it has replicas"
 holds() { curl -s -m "$patience" -o status "http://127.0.0.1:${http[c]}/status" && grep -q '"held":[1-9]' status; }
 await holds || fail "a deregistered node does not count its live replicas: $(cat status)"
-refuses 1 "none of your nodes" dsdn stake "${id[b]:0:8}" 1
-ends 0 operator stake "${id[c]:0:8}" 500 --withdraw
+refuses 1 "Add --yes" operator stake "${id[c]:0:8}" 500 --withdraw
+refuses 1 "none of your nodes" dsdn stake --yes "${id[b]:0:8}" 1
+ends 0 operator stake --yes "${id[c]:0:8}" 500 --withdraw
 ends 0 operator stake
 says "of that are the node's reserve"
 stop_node c

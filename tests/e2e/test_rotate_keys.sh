@@ -12,7 +12,7 @@ start_network 0 --founder "${key[coordinator]}"
 address=127.0.0.1:$(free_port)
 succeeds dsdn-node init --data node --genesis genesis.json --zone one --address "$address" --capacity 1 --operator "${key[old]}"
 node=$(dsdn key node/key)
-succeeds as old stake "$node" 500
+succeeds as old stake --yes "$node" 500
 succeeds as old node register --node-key node/key --zone one --addr "$address" --capacity-gb 1
 launch node dsdn-node run --data node --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --poll 100 \
     --listen "$address" --http 127.0.0.1:0
@@ -72,13 +72,13 @@ ends 0 as new node rebind --node-key node/key --yes
 says "dsdn stake $node 500.00000000 --withdraw" err
 ends 0 as new node rebind --node-key node/key --yes
 says already out
-succeeds as old stake "$node" 500 --withdraw
+succeeds as old stake --yes "$node" 500 --withdraw
 await operates new || fail "the node after the change: $(rows node)"
 row_is stake ".staker == \"${key[new]}\" and .amount == \"60000000000\"" || fail "stakes: $(rows stake)"
 
 succeeds as newer node rebind "${node:0:12}" -o draft.json
 ! as newer send draft.json 2>err || fail "the node was not asked"
-succeeds dsdn approve draft.json --key node/key -o draft.json
+succeeds dsdn approve --yes draft.json --key node/key -o draft.json
 succeeds as newer send draft.json
 await operates newer || fail "the node after the draft: $(rows node)"
 

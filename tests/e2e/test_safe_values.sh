@@ -40,7 +40,7 @@ refuses 1 "$unsafe" dsdn-validator decide parameter origin_lag_max 1 --yes --hom
 refuses 1 "$unsafe" dsdn sign halt.json --genesis genesis.json --key coordinator.key -o bundle
 refuses 1 "$unsafe" dsdn draft halt.json --genesis genesis.json --author "${key[coordinator]}" -o draft.json
 succeeds dsdn draft halt.json --genesis genesis.json --author "${key[coordinator]}" --unsafe -o draft.json
-ends 1 as coordinator approve draft.json
+ends 1 as coordinator approve --yes draft.json
 says "$unsafe" err
 ends 1 as coordinator sign draft.json -o bundle
 says "$unsafe" err

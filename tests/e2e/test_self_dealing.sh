@@ -14,7 +14,7 @@ block_ms=200
 start_network 0 --parameter ring_wait_ms=0 --parameter work_min=1000000 --parameter answer_ms=3600000 --parameter claim_ms=86400000 \
     --parameter "$no_storage_receipts"
 address=127.0.0.1:$(free_port)
-succeeds as operator stake "${key[node]}" 1000
+succeeds as operator stake --yes "${key[node]}" 1000
 succeeds dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1 --operator-key operator.key --nonce 2 \
     --coordinator "$http" --post
 launch node dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 50 --listen "$address" \
@@ -29,7 +29,7 @@ receipt=$(rows receipt | jq -r 'select(.kind == 2) | .receipt')
 jq -n --arg a "${key[buyer]}" --arg b "${key[operator]}" \
     '{type: "WalletAffinityDeclared", payload: {$a, $b, kind: 0, evidence: $a, b_sig: ("0" * 128)}}' >affinity.json
 succeeds dsdn draft affinity.json --genesis genesis.json --author "${key[buyer]}" --nonce "$(as buyer nonce)" -o draft.json
-succeeds dsdn approve draft.json --key operator.key -o draft.json
+succeeds dsdn approve --yes draft.json --key operator.key -o draft.json
 succeeds as buyer send draft.json
 
 jq -n --arg receipt "$receipt" '{type: "ClaimSubmitted", payload: {$receipt, proof_path: [], block: ""}}' >claim.json

@@ -78,7 +78,7 @@ add_node() {
     dsdn-node init --data "$1" --genesis genesis.json --zone "$1" --address "127.0.0.1:${port[$1]}" --capacity 1 \
         --operator "$(dsdn key operator/key)" >out 2>init.err || fail "init of node $1"
     id[$1]=$(text node out)
-    succeeds dsdn stake --home operator "${id[$1]}" 500
+    succeeds dsdn stake --yes --home operator "${id[$1]}" 500
     succeeds dsdn node register --home operator --node-key "$1/key" --zone "$1" --addr "127.0.0.1:${port[$1]}" --capacity-gb 1
     run_node "$1"
     await health_is "$1" true || fail "node $1 is not reached: $(cat health)"

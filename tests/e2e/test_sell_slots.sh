@@ -18,7 +18,7 @@ address=127.0.0.1:$(free_port)
 node_init=(dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1)
 node_run=(dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 50 --listen "$address" --http 127.0.0.1:0)
 succeeds "${node_init[@]}" --operator "${key[reserve]}"
-succeeds as reserve stake "$(dsdn key node/key)" 500
+succeeds as reserve stake --yes "$(dsdn key node/key)" 500
 succeeds "${node_init[@]}" --operator-key reserve.key --nonce 2 --coordinator "$http" --post
 refuses 1 "needs --compute" "${node_run[@]}" --offer-price 0.5
 launch node "${node_run[@]}" --compute 2 --offer-price 0.5 --offer-slots 1 --offer-tier gold --offer-hours 720

@@ -78,16 +78,16 @@ ends 0 dsdn restore dsdn://planned planned --home other --json
 
 # ---- a lock; and no scheduler ----
 stop_private_scheduler
-refuses 6 "neither systemd nor cron" dsdn backup "$data" dsdn://web --lock 2d --nightly
+refuses 6 "neither systemd nor cron" dsdn backup "$data" dsdn://web --lock 2d --yes --nightly
 refuses 6 "has shrunk by half" dsdn backup --check dsdn://web --home other
 ends 0 dsdn backup --check dsdn://web --home other --accept
 ends 0 dsdn backup --check dsdn://web --home other
 says "locked in the log until" out
 
 # ---- an option that would be ignored stops a deletion or a lock ----
-refuses 1 "--exclude cannot limit" dsdn bucket restore web --at commit:1 --delete --exclude tool
-refuses 1 "--before cannot limit" dsdn bucket purge web --before 2020-01-01
-refuses 1 "--lock-mode cannot limit" dsdn bucket snapshot create web soft --lock 1y --lock-mode governance
+refuses 1 "--exclude has no effect" dsdn bucket restore web --at commit:1 --delete --exclude tool
+refuses 1 "--before has no effect" dsdn bucket purge web --before 2020-01-01
+refuses 1 "--lock-mode has no effect" dsdn bucket snapshot create web soft --lock 1y --lock-mode governance
 if can_run "the question before a lock" script; then
     echo n | script -qec "dsdn bucket snapshot create web long --lock 9y" /dev/null >out && fail "a declined lock succeeded"
     says "Sign and send" out
@@ -113,11 +113,11 @@ cmp "$data/tool" "recovered$work/$data/tool" || fail "the locked snapshot has lo
 # ---- an account that is nearly empty ----
 mkdir poor && cp "$DSDN_HOME"/{network,genesis.json} poor && head -c 100M /dev/zero >server/large
 ends 0 dsdn pay "$(dsdn key poor/key)" 0.8 --yes
-refuses 6 "nothing was uploaded" dsdn backup "$data" dsdn://web --lock 30d --home poor
+refuses 6 "nothing was uploaded" dsdn backup "$data" dsdn://web --lock 30d --yes --home poor
 ends 0 dsdn pay "$(dsdn key poor/key)" 2.2 --yes
-refuses 6 "nothing was uploaded" dsdn backup server dsdn://web --lock 9y --home poor
+refuses 6 "nothing was uploaded" dsdn backup server dsdn://web --lock 9y --yes --home poor
 [ "$(dsdn balance --home poor)" = 3.00000000 ] || fail "the refused backup has cost tokens"
-refuses 0 "pay for only about" dsdn backup server dsdn://web --lock 9y --home poor --exclude large --quiet
+refuses 0 "pay for only about" dsdn backup server dsdn://web --lock 9y --yes --home poor --exclude large --quiet
 
 # ---- settings ----
 ends 0 dsdn bucket create vault --versioning on --volume-size 128MiB --json

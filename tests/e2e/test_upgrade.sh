@@ -100,8 +100,8 @@ cat >upgrade.json <<END
 END
 dsdn draft upgrade.json --genesis genesis.json --author "$(dsdn key first)" -o draft.json || fail "draft"
 refuses 3 "SIGNATURE" dsdn sign draft.json --key first -o bundle
-refuses 3 "AUTHORITY" dsdn approve draft.json --key second -o draft.json
-dsdn approve draft.json --key third -o draft.json || fail "approve"
+refuses 3 "AUTHORITY" dsdn approve --yes draft.json --key second -o draft.json
+dsdn approve --yes draft.json --key third -o draft.json || fail "approve"
 dsdn sign draft.json --key first -o bundle || fail "sign"
 post 202 bundle || fail "the schedule: $(cat answer)"
 until_true in_log 1 # some blocks later, but not a thousand

@@ -85,7 +85,7 @@ class Workload:
         asked, serial = self.history.now(), next(self._serials)
         file = self.user.home / f"f{serial}"
         file.write_bytes(content_of(serial))
-        status, name = self.user.run("dsdn", "upload", "--public", file.name, "--yes", seconds=150)
+        status, name = self.user.run("dsdn", "upload", "--public", file.name, seconds=150)
         file.unlink()
         entry = self.history.note("upload", asked=asked, status=status, serial=serial, object=name[:64])
         if status == 0:

@@ -119,7 +119,6 @@ int p2p_add_history(struct p2p *p, const struct follower *f, struct dsdn_error *
     const struct follower_options *o = &f->options;
     int rc = history_copy_check(o->history_from, f->genesis.hash, error);
     if (rc) return rc;
-    if (dsdn_avail_genesis(&f->genesis)) dsdn_line(p->lines, DSDN_WARN, "history", "--history-from has no effect on Avail");
     heights_add_copy(p->heights, f->genesis.hash, o->history_from, o->dir);
     return DSDN_OK;
 }

@@ -294,7 +294,7 @@ static void a_checkpoint_must_have_the_expected_root(void **state)
         dsdn_error_exit(run(audit_checkpoint, VERB("info", "expected", .expect_root = honest.roots[11]))), 4);
 }
 
-static void an_option_that_has_no_effect_gets_a_warning(void **state)
+static void an_option_that_has_no_effect_is_refused(void **state)
 {
     const struct {
         command *function;
@@ -302,7 +302,9 @@ static void an_option_that_has_no_effect_gets_a_warning(void **state)
         const char *ignored;
     } rows[] = {
         {audit_export, ON("log", .output = "warned/", .trusted_state = "x"), "--trusted-state"},
+        {audit_export, ON("log", .output = "warned/"), NULL},
         {audit_prove, SIGNED("warned", .table = "head", .key = "0", .output = "row", .timeout = 5), "--timeout"},
+        {audit_prove, SIGNED("warned", .table = "head", .key = "0", .output = "row"), NULL},
         {audit_prove, OPTIONS(.check = "row", .root = honest.roots[11], .genesis = "log.json"), NULL},
         {audit_checkpoint, VERB("list", "warned", .trusted_header = "node", .quiet = true), "--trusted-header"},
         {audit_checkpoint, VERB("info", AFTER_4, .trusted_state = "x"), "--trusted-state"},
@@ -313,9 +315,11 @@ static void an_option_that_has_no_effect_gets_a_warning(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        succeeds(rows[i].function, rows[i].options);
-        assert_int_equal(count_of(last.err, "warning"), rows[i].ignored != NULL);
-        if (rows[i].ignored) notes(formatted("warning: %s has no effect", rows[i].ignored));
+        if (rows[i].ignored)
+            fails(rows[i].function, rows[i].options, DSDN_E_USAGE, formatted("%s has no effect", rows[i].ignored));
+        else
+            succeeds(rows[i].function, rows[i].options);
+        assert_int_equal(count_of(last.err, "warning"), 0);
     }
     fails(audit_checkpoint, VERB("list", "warned", .expect_root = ZEROS), DSDN_E_INCOMPLETE, "--expect-root was not compared");
     fails(audit_checkpoint, IMPORTING(AFTER_4, "warned", .expect_root = honest.roots[4], .witness = {{"x"}, 1}), DSDN_E_INCOMPLETE,
@@ -792,7 +796,7 @@ int test_copies(void)
         cmocka_unit_test(an_audit_log_is_printed_from_a_batch_on),
         cmocka_unit_test(an_entry_of_the_mirror_must_match_in_every_field),
         cmocka_unit_test(the_check_of_an_audit_log_counts_its_records),
-        cmocka_unit_test(an_option_that_has_no_effect_gets_a_warning),
+        cmocka_unit_test(an_option_that_has_no_effect_is_refused),
         cmocka_unit_test(every_word_of_a_cosignature_is_checked),
         cmocka_unit_test(the_mirror_covers_what_its_longest_entry_does),
         cmocka_unit_test(a_cosignature_signs_each_of_its_words),

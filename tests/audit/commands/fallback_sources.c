@@ -110,8 +110,7 @@ static void without_any_member_the_log_is_not_taken_for_empty(void **state)
     fails(audit_replay, FROM_BOTH, DSDN_E_IO, "connection refused");
     struct audit_options limited = FROM_BOTH;
     limited.timeout = 5;
-    fails(audit_replay, limited, DSDN_E_IO, "");
-    notes("--timeout has no effect");
+    fails(audit_replay, limited, DSDN_E_USAGE, "--timeout has no effect on a fallback layer");
     witnesses[0] = (struct witness){"log", 1000};
     fails(audit_replay, FROM_BOTH, DSDN_E_IO, "still busy after 300 requests");
 }

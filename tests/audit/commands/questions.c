@@ -201,8 +201,7 @@ static void an_engine_gets_the_genesis(void **state)
     char kept[32];
     (void)state;
     make_engine("echo \"$@\" >given; cat \"$7\" >read");
-    succeeds(audit_bisect, BOTH("log", "log@engine=./engine", .genesis = "log.json", .token_file = "token",
-                                .trusted_state = "x"));
+    succeeds(audit_bisect, BOTH("log", "log@engine=./engine", .genesis = "log.json", .token_file = "token"));
     assert_string_equal(file_text("given"),
                         "log --to seq:11 --json --quiet --genesis log.json\n");
     int fd = open("log.json", O_RDONLY | O_CLOEXEC);

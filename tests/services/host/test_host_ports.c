@@ -77,22 +77,25 @@ static int tear_down(void **unused)
     return 0;
 }
 
-static void peer_options_without_peers_are_a_warning(void **unused)
+/* A command line that has only this option. */
+static const char *typed;
+
+static const char *first_typed(const char *options)
 {
-    static const struct {
-        struct peering_options options;
-        const char *name;
-    } cases[] = {{{.address = "a", .relay_mbit = 1}, "address"},
-                 {{.history_days = 1}, "history"},
-                 {{.serve_mbit = 1}, "serve-mbit"},
-                 {{.strangers_kib = 1}, "strangers"},
-                 {{.relay_mbit = 1}, "relay-mbit"},
-                 {{.mdns = "on"}, "mdns"},
-                 {{.port_mapping = "on"}, "port-mapping"}};
-    for (size_t i = 0; i < COUNT(cases); i++) {
-        t.options.peering = cases[i].options;
-        assert_int_equal(host_find_network(&h, PEERING_VALIDATOR, NULL), 0);
-        assert_has(said, "--%s has no effect", cases[i].name);
+    return typed && strstr(options, typed) ? typed + strlen("--") : NULL;
+}
+
+static void peer_options_without_peers_are_refused(void **unused)
+{
+    static const char *const names[] = {"--address", "--history", "--serve-mbit", "--strangers", "--relay-mbit", "--mdns", "--port-mapping"};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    t.options.first_typed = first_typed;
+    t.options.peering.mdns = "on"; /* as a variable sets it */
+    assert_int_equal(host_find_network(&h, PEERING_VALIDATOR, NULL), 0);
+    for (size_t i = 0; i < COUNT(names); i++) {
+        typed = names[i];
+        assert_int_equal(host_find_network(&h, PEERING_VALIDATOR, &why), DSDN_E_USAGE);
+        assert_has(why.message, "%s has no effect", typed);
     }
     forget_lines();
     h.peering.joined = true;
@@ -226,7 +229,7 @@ static void rpc_has_the_identity_of_the_peer_port(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(peer_options_without_peers_are_a_warning),
+        TEST(peer_options_without_peers_are_refused),
         TEST(the_credential_none_is_no_genesis),
         TEST(those_who_sign_batches_need_a_celestia_node),
         TEST(the_peer_key_is_made_once),

@@ -262,6 +262,14 @@ static void the_capacity_is_half_of_the_free_space(void **state)
     }
 }
 
+/* A command line that has only this option. */
+static const char *typed;
+
+static const char *first_typed(const char *options)
+{
+    return typed && strstr(options, typed) ? typed + strlen("--") : NULL;
+}
+
 static void a_lost_key_or_store_is_not_replaced(void **state)
 {
     static const char *const signs_of_a_run[] = {"log", "http"};
@@ -281,14 +289,15 @@ static void a_lost_key_or_store_is_not_replaced(void **state)
     node.host.peering.is_first = true;
     assert_true(!enrol_prepare(&node, &error) && has("key"));
     node.host.peering.joined = false;
-    t.options.label = "label";
-    assert_true(!enrol_prepare(&node, &error) && logged("--label has no effect without --join"));
-    t.options.label = NULL, t.options.datacenter = true;
-    assert_true(!enrol_prepare(&node, &error) && logged("--datacenter has no"));
-    t.options.capacity_gb = 1;
-    assert_true(!enrol_prepare(&node, &error) && logged("--capacity has no"));
-    t.options.zone = "west";
-    assert_true(!enrol_prepare(&node, &error) && logged("--zone has no"));
+    t.options.label = "label"; /* as a variable sets it */
+    t.options.host.first_typed = first_typed;
+    assert_int_equal(enrol_prepare(&node, &error), DSDN_OK);
+    static const char *const names[] = {"--label", "--datacenter", "--capacity", "--zone"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        typed = names[i];
+        assert_int_equal(enrol_prepare(&node, &error), DSDN_E_USAGE);
+        assert_true(strstr(error.message, typed) && strstr(error.message, "has no effect without --join"));
+    }
 }
 
 static void the_address_and_the_zone_follow_from_what_peers_see(void **state)

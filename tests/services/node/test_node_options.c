@@ -59,6 +59,11 @@ static void a_bootstrap_node_does_not_share_a_storage_directory(void **state)
     assert_int_equal(node_run(&t.options, &error), DSDN_E_USAGE);
 }
 
+static const char *budget_is_typed(const char *options)
+{
+    return strstr(options, "--post-budget") ? "post-budget" : NULL;
+}
+
 static void the_defaults_sell_nothing_and_post_directly(void **state)
 {
     size_t len;
@@ -79,11 +84,15 @@ static void the_defaults_sell_nothing_and_post_directly(void **state)
     assert_int_equal(len, strlen("http://127.0.0.1:8"));
     assert_memory_equal(url, "http://127.0.0.1:8", len);
     free(url);
-    assert_false(logged("--post-budget"));
-    t.options.post_budget = 1;
+    t.options.post_budget = 1; /* as a variable sets it */
     t.options.collect_s = 0;
     start();
-    assert_true(logged("--post-budget has no effect") && t.made.collect_ms == DSDN_NODE_ASKED);
+    assert_true(t.made.collect_ms == DSDN_NODE_ASKED);
+    stop();
+    t.options.host.first_typed = budget_is_typed;
+    assert_int_equal(node_run(&t.options, &error), 0);
+    assert_int_equal(t.service.open(&node, &error), DSDN_E_USAGE);
+    assert_non_null(strstr(error.message, "--post-budget has no effect"));
 }
 
 static void options_reach_the_decisions(void **state)
