@@ -12,8 +12,8 @@
 int dsdn_typed_read(const struct dsdn_io *io, const char *path, size_t max, uint8_t **text, size_t *len,
                     struct dsdn_error *error);
 
-/* dsdn_typed_plain makes a text (from malloc; it may move) UTF-8 without a byte-order mark, whose lines end in "\n".  It may have
- * been UTF-16.  MALFORMED, with the line, for other encodings, and for what is no text at all, by name; NO_MEMORY. */
+/* dsdn_typed_plain makes a text (from malloc; it may move) UTF-8 without a byte-order mark, whose lines end in "\n".  A mark may
+ * declare UTF-16 or UTF-32.  MALFORMED, with the line, for invalid bytes, a zero byte or mixed encodings; NO_MEMORY. */
 int dsdn_typed_plain(uint8_t **text, size_t *len, struct dsdn_error *error);
 
 /* dsdn_typed_value cuts off what comes along when one value is copied: white space of any kind, quotation marks on both sides. */
