@@ -23,6 +23,10 @@ static const struct encoding {
 
 static const char UTF8_MARK[] = "\xEF\xBB\xBF", SWAPPED_MARK[] = "\xEF\xBF\xBE";
 
+/* TextEdit saves RTF by default.  That is valid UTF-8, but as a list of exclusions it would exclude nothing.
+ */
+static const char RTF_MARK[] = "{\\rtf";
+
 static unsigned line_at(const uint8_t *text, size_t offset)
 {
     unsigned line = 1;
@@ -138,6 +142,8 @@ int dsdn_typed_plain(uint8_t **text, size_t *len, struct dsdn_error *error)
     while (e < end && (*len < e->unit || memcmp(*text, e->mark, e->unit) != 0)) e++;
     int rc = e < end ? convert(e, text, len, error) : DSDN_OK;
     if (!rc) rc = check_utf8(*text, *len, error);
+    if (!rc && *len >= strlen(RTF_MARK) && memcmp(*text, RTF_MARK, strlen(RTF_MARK)) == 0)
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "the file is RTF; save it as plain text");
     if (!rc) *len = normalize(*text, *len);
     return rc;
 }

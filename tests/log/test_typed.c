@@ -53,6 +53,7 @@ static void plain_text(void **state)
         {TEXT("\0a\0b"), NULL, "no byte-order mark"},
         {WIDE(U"ab"), NULL, "no byte-order mark"},
         {TEXT("\x1F\x8B\x08"), NULL, "line 1 is not valid UTF-8"},
+        {TEXT("{\\rtf1 a}"), NULL, "RTF; save it as plain text"},
         /* the mark is not true */
         {WIDE(u"\uFEFFa\n\xD83D"), NULL, "line 2 is not valid UTF-16LE"},
         {TEXT("\xFE\xFF\xDC\0\0a"), NULL, "line 1 is not valid UTF-16BE"},
