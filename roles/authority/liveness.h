@@ -95,7 +95,6 @@ struct dsdn_node_health {
     uint8_t sample[32];                      /* a random replica; it does not change while the node misses or is stalled */
     uint32_t seen;                           /* weight of the replicas that the last survey has met */
     uint64_t forgiven_ms;                    /* network time at which its past outages no longer count */
-    uint64_t vouched_ms;                     /* batch time of its last handover that moved nothing (rebalance.h) */
     uint64_t nonce;                          /* its highest in the log: it rises with everything that the node submits */
     uint64_t quiet_ms, idle_ms;              /* network time since then: all of it; with an assignment waiting */
     uint64_t rest_ms;                        /* batch time until which assignments cause no new request for a proof */

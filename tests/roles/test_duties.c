@@ -311,11 +311,28 @@ static void a_draw_follows_its_call_within_a_minute_and_never_during_a_handoff(v
                 started.start == T(19) && started.end == T(59));
 }
 
+static void an_outdated_network_takes_rent_duties_and_its_upgrade(void **unused)
+{
+    static const struct {
+        uint32_t event;
+        uint16_t since; /* the first major version that takes it */
+    } cases[] = {{dsdn_EVENT_transfer, 1},           {dsdn_EVENT_node_heartbeat, 1},  {dsdn_EVENT_replica_healed, 1},
+                 {dsdn_EVENT_upgrade_scheduled, 1},  {dsdn_EVENT_rent_paid, 2},       {dsdn_EVENT_rent_collected, 2},
+                 {dsdn_EVENT_bisection_move, 2},     {dsdn_EVENT_fee_offered, 3},     {dsdn_EVENT_vote_cast, 4},
+                 {dsdn_EVENT_validator_reported, 4}, {dsdn_EVENT_object_declared, 7}, {dsdn_EVENT_delete_requested, 7},
+                 {dsdn_EVENT_workload_submitted, 7}, {dsdn_EVENT_faucet_dispensed, 7}};
+    (void)unused;
+    for (size_t i = 0; i < COUNT_OF(cases); i++)
+        for (uint16_t major = 1; major <= 7; major++)
+            assert_int_equal(dsdn_protocol_takes(DSDN_PROTOCOL(major, 0, 0), cases[i].event), major >= cases[i].since);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
     const struct CMUnitTest tests[] = {
         TEST(duties_follow_from_the_replica_and_its_node),
+        TEST(an_outdated_network_takes_rent_duties_and_its_upgrade),
         TEST(a_last_replica_is_not_proved_without_a_reserve),
         TEST(at_most_16_departed_nodes_are_tried_with_the_nearest_first),
         TEST(only_an_idle_second_copy_of_an_operator_moves_to_an_emptier_node),

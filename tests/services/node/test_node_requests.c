@@ -12,7 +12,9 @@
 /* How a node passes requests, responses and jobs between its sockets, its workers and its decisions. */
 #include "tests/services/stubs.h"
 
+#include "roles/protocol.h"
 #include "services/node/private.h"
+#include "tests/support/placement_world.h"
 
 static struct node_service node;
 static const struct node_options options = {.listen = "node.test:1"};
@@ -23,6 +25,7 @@ static struct {
     struct dsdn_node_out out;
     struct dsdn_fetch fetch;
     struct work_item *item;
+    const struct dsdn_state *state;
     uint8_t seeds[2][32], room[1];
     bool has_out, has_room, waits, for_workload;
 } t;
@@ -41,7 +44,7 @@ static void note_at(const char *call, uint64_t now_ms)
     called("%s", call);
 }
 
-STUB(const struct dsdn_state *, follower_state, (const struct follower *f), NULL)
+STUB(const struct dsdn_state *, follower_state, (const struct follower *f), t.state)
 STUB(bool, follower_address, (const struct follower *f, const uint8_t id[32], char *out, size_t cap),
      cap == *id)
 STUB(struct pin, pin_of, (const struct dsdn_state *s, const uint8_t id[32]),
@@ -220,6 +223,23 @@ static void uploads_reach_the_decisions(void **unused)
     assert_calls("stored 7 no space for 7");
 }
 
+static void an_outdated_network_gets_only_the_uploads_that_it_has_assigned(void **unused)
+{
+    struct dsdn_state s;
+    world_begin(&s, 1);
+    room(&s, dsdn_sys_TABLE_head);
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
+    t.state = &s;
+    for (int i = 0; i < 8; i++) {
+        const bool is_outdated = i & 1, given = i & 2;
+        struct request r = {.program = &node, .job.ask.kind = i & 4 ? DSDN_ASK_OFFER : DSDN_ASK_PUT, .visit.entry.given = given};
+        head->version = is_outdated ? DSDN_PROTOCOL(6, 0, 0) : DSDN_PROTOCOL_NEWEST;
+        node_request_serve(&r, WORK_USER);
+        assert_int_equal(r.visit.refusal, is_outdated && !given ? DSDN_E_AUTHORITY : DSDN_OK);
+    }
+    dsdn_state_free(&s);
+}
+
 static void a_response_is_kept_until_its_leaf_is_written(void **unused)
 {
     t.out = (struct dsdn_node_out){
@@ -271,6 +291,7 @@ int main(void)
         TEST(other_nodes_are_reached_with_their_address_and_pin),
         TEST(every_request_is_released_and_replied_to),
         TEST(uploads_reach_the_decisions),
+        TEST(an_outdated_network_gets_only_the_uploads_that_it_has_assigned),
         TEST(a_response_is_kept_until_its_leaf_is_written),
         TEST(a_fetch_that_has_ended_is_not_stopped),
         TEST(jobs_and_runs_are_started_and_ended),
