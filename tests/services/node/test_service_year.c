@@ -464,7 +464,8 @@ static void a_service_on_an_old_machine_lasts_through_a_renewal_and_a_takeover(v
     check_service();
     const uint32_t starts = t.old_starts;
     replace(find(SERVICE_SERVING), &machines[2], HOURLY);
-    assert_true(t.old_starts > starts && strstr(logged_text, "its virtual machine is too old"));
+    assert_true(t.old_starts > starts);
+    assert_false(service_on(find(SERVICE_SERVING))->instance->has_disk);
 }
 
 /* The nodes keep the description, however long nobody pays, and give it to those that the log then rents. */
