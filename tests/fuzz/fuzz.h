@@ -275,9 +275,10 @@ static inline const struct story *story_get(void)
                                              .signed_percent = 30,
                                              .events_per_batch = 5,
                                              .families = DSDN_GENERATE_NODE | DSDN_GENERATE_CHUNK,
+                                             .protocol = DSDN_PROTOCOL(1, 0, 0), /* its batches are the smallest */
                                              .emit = story_emit,
                                              .self = &story};
-    CHECK_OK(dsdn_generator_genesis(1, &story.genesis, &error), &error);
+    CHECK_OK(dsdn_generator_genesis_of(&options, &story.genesis, &error), &error);
     CHECK_OK(dsdn_generate(&options, &error), &error);
     return &story;
 }

@@ -185,7 +185,7 @@ static void generated_logs(uint64_t protocol)
         if (percent &&
             s->events >= 2000) { /* bundle sizes: at least P per 100 events, not many times as many */
             assert_true(s->signed_bundles * 100 >= s->signed_events * percent * 9 / 10);
-            if (!protocol) assert_true(s->signed_bundles * 100 <= s->signed_events * (percent * 3 / 2 + 4));
+            if (protocol == version_1) assert_true(s->signed_bundles * 100 <= s->signed_events * (percent * 3 / 2 + 4));
         }
         if (!percent) assert_true(s->signed_events * 20 < s->events || s->events < 1000);
         if (runs[i].families == DSDN_GENERATE_CHAIN) assert_true(s->by_family[8] > s->events * 8 / 10);
@@ -317,7 +317,7 @@ static void cuts_do_not_matter(uint64_t protocol)
     must(dsdn_engine_root(whole->engine, 1, &a, &error));
     must(dsdn_engine_root(cut->engine, 1, &b, &error));
     assert_true(cut->cut_sequence > whole->batches * 10);
-    assert_int_equal(a.role_cnt, protocol ? 4 : 5); /* from version 2 on those that have rows */
+    assert_int_equal(a.role_cnt, protocol > version_1 ? 4 : 5); /* from version 2 on those that have rows */
     for (uint32_t i = 0; i < a.role_cnt; i++) {
         if (a.roles[i].role == 0)
             assert_memory_not_equal(a.roles[i].root, b.roles[i].root, 32);
@@ -384,7 +384,8 @@ static void test_no_memory(void **unused)
     (void)unused;
     uint64_t events = 0;
     struct dsdn_generator_options o = {
-        .events = 300, .signed_percent = 50, .emit = count_events, .self = &events};
+        .events = 300, .signed_percent = 50, .emit = count_events, .self = &events,
+        .protocol = version_1}; /* the cheapest, because each allocation takes a run */
     unsigned n = 1;
     for (;; n++) {
         events = 0;

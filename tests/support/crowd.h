@@ -360,6 +360,7 @@ static inline void crowd_open(uint64_t seed, uint32_t cnt, uint64_t blocks, uint
                                                .events = blocks / batch_every * CROWD_BATCH_EVENTS,
                                                .signed_percent = DSDN_GENERATE_SIGNED_DEFAULT,
                                                .events_per_batch = CROWD_BATCH_EVENTS,
+                                               .protocol = DSDN_PROTOCOL(1, 0, 0), /* the limits on traffic are for this log */
                                                .emit = crowd_publish,
                                                .self = &batch_every};
     assert_in_range(cnt, 20, CROWD_SLOTS / 2);
