@@ -6,7 +6,6 @@
 #include "log/key_file.h"
 #include "log/timing/block_time.h"
 #include "roles/dsdn.h"
-#include "roles/protocol.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/first_operators.h"
 #include "services/coordinator/resilience.h"
@@ -319,13 +318,6 @@ static int encode(const struct genesis_options *o, const struct profile *profile
     int rc = check_keys(&o->accounts, error);
     if (!rc) rc = genesis_check_safety(o, &g, error);
     return rc ? rc : accounts_declare(&o->accounts, profile, !o->draft, &g, genesis, error);
-}
-
-int genesis_check_protocol(uint64_t protocol, struct dsdn_error *error)
-{
-    if (!dsdn_protocol_is_outdated(protocol)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "a new network needs protocol %u.0.0 or later, because this release stores no new files on an older one",
-                     (unsigned)(DSDN_PROTOCOL_OLDEST_FULL >> 32));
 }
 
 static int check_profile(const struct genesis_options *o, const struct profile *profile, struct dsdn_error *error)

@@ -3,6 +3,7 @@
 
 #include "log/hash.h"
 #include "log/typed.h"
+#include "roles/protocol.h"
 #include "services/coordinator/genesis.h"
 #include "sinks/files/output.h"
 
@@ -21,6 +22,13 @@ void genesis_draft_init(struct genesis_draft *draft, const struct profile *profi
     memcpy(bytes, genesis->hash, 32);
     memcpy(bytes + 32, profile->name, len);
     dsdn_tagged("dsdn/genesis-draft/1", bytes, 32 + len, draft->hash);
+}
+
+int genesis_check_protocol(uint64_t protocol, struct dsdn_error *error)
+{
+    if (!dsdn_protocol_is_outdated(protocol)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "a new network needs protocol %u.0.0 or later, because this release stores no new files on an older one",
+                     (unsigned)(DSDN_PROTOCOL_OLDEST_FULL >> 32));
 }
 
 int genesis_draft_parse(struct genesis_draft *draft, const char *text, size_t len, struct dsdn_error *error)

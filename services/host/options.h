@@ -51,10 +51,10 @@ struct host_options {
 };
 
 /* USAGE if one of these options was typed.  A variable or a file may serve other commands too, so it may set them. */
-static inline int host_refuse_unused(const struct host_options *o, const char *options, const char *circumstance, struct dsdn_error *error)
+static inline int host_refuse_unused(const struct host_options *o, const char *options, const char *circumstance, struct dsdn_error *refusal)
 {
-    const char *name = o->first_typed ? o->first_typed(options) : NULL;
-    return name ? dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect %s; leave it out", name, circumstance) : DSDN_OK;
+    const char *unused = o->first_typed ? o->first_typed(options) : NULL;
+    return unused ? dsdn_fail(refusal, DSDN_E_USAGE, "--%s has no effect %s; leave it out", unused, circumstance) : DSDN_OK;
 }
 
 #endif

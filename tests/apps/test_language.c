@@ -11,6 +11,12 @@
 
 #include <glob.h>
 
+const char *cli_first_typed(const char *options)
+{
+    fail_msg("no command line is parsed here, so nothing asks for %s", options);
+    return NULL;
+}
+
 /* The conversions of a format, one behind the other: "%u%s". */
 static const char *places(const char *format, char out[64])
 {

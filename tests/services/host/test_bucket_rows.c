@@ -145,10 +145,10 @@ static void begin_root(void)
 
 static void expect_cost(const char *what, uint64_t rows, uint64_t requests)
 {
-    print_message("%s: %zu rows, %" PRIu64 " requests, %" PRIu64 " kB\n", what, w.light.view.facts->cnt,
+    print_message("%s: %u rows, %" PRIu64 " requests, %" PRIu64 " kB\n", what, w.light.view.facts->by_key.cnt,
                   w.requests, w.bytes / 1000);
     assert_int_equal(w.light.view.lost.code, 0);
-    assert_in_range(w.light.view.facts->cnt, 1, rows);
+    assert_in_range(w.light.view.facts->by_key.cnt, 1, rows);
     assert_in_range(w.requests, 1, requests);
 }
 
