@@ -4,7 +4,7 @@
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "services/coordinator/handoff.h"
-#include "services/coordinator/ledger_history.h"
+#include "services/ledger/ledger_history.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
  * the authors whose bundles it cannot take yet (docs/formats/committee.md). */
 #include "services/coordinator/committee_private.h"
 
-#include "services/coordinator/intake.h"
+#include "services/sequencer/intake.h"
 
 enum {
     BEAT_MS = 2000,  /* between empty messages, which show that the members are there */

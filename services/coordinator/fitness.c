@@ -4,7 +4,7 @@
 #include "adapters/fallback/layer.h"
 #include "log/json_value.h"
 #include "services/coordinator/committee_private.h"
-#include "services/coordinator/ledger.h"
+#include "services/ledger/ledger.h"
 #include "services/host/p2p/history.h"
 
 #include <sys/statvfs.h>

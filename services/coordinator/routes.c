@@ -1,8 +1,8 @@
 /* routes.c: every route of the coordinator, with its description for /openapi.json. */
 #include "adapters/days/recent.h"
 #include "services/coordinator/api.h"
-#include "services/coordinator/ledger.h"
-#include "services/coordinator/ledger_upgrade.h"
+#include "services/ledger/ledger.h"
+#include "services/ledger/ledger_upgrade.h"
 #include "services/coordinator/receipts.h"
 #include "services/host/shapes.h"
 

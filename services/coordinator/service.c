@@ -2,7 +2,7 @@
 #include "adapters/outdated.h"
 #include "services/coordinator/absence.h"
 #include "services/coordinator/api.h"
-#include "services/coordinator/ledger.h"
+#include "services/ledger/ledger.h"
 #include "services/coordinator/outlook.h"
 #include "services/coordinator/receipts.h"
 #include "services/coordinator/timetable.h"

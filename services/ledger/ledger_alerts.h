@@ -1,0 +1,47 @@
+/* ledger_alerts.h: a sequencer or standby runs the auditor's checks (views/ledger_checks.h), and tells its
+ * operator.
+ *
+ * Every finding gets a line in the log output.  The first of its kind raises an alert, which lasts until
+ * other rules take effect, or until its batch is rolled back.  A restart begins at a checkpoint, so
+ * DATA/alerts keeps them. */
+#ifndef DSDN_SERVICES_LEDGER_LEDGER_ALERTS_H
+#define DSDN_SERVICES_LEDGER_LEDGER_ALERTS_H
+
+#include "log/json.h"
+#include "views/ledger_checks.h"
+
+#include <limits.h>
+
+struct coordinator;
+
+enum ledger_alert_kind { ALERT_BOOKS, ALERT_INVARIANT, ALERT_FAILURE, ALERT_KINDS };
+
+struct ledger_alert {
+    uint64_t version, next; /* of the state that raised it; zero: none has */
+    uint8_t batch_hash[32];
+    char message[NOTE_MESSAGE_CAP];
+};
+
+struct ledger_alerts {
+    struct ledger_alert list[ALERT_KINDS];
+    bool told[ALERT_KINDS]; /* by this process */
+    struct ledger_checks checks;
+    uint64_t next;     /* the batch that they wait for */
+    uint64_t check_at; /* clock_ticks from which an extra check may run */
+    char path[PATH_MAX];
+};
+
+int ledger_alerts_open(struct coordinator *c, struct dsdn_error *error);
+void ledger_alerts_close(struct ledger_alerts *alerts);
+
+/* For each batch of the log. */
+int ledger_alerts_batch(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                        struct dsdn_error *error);
+/* Also checks the newest state when there is time, as `--verify --follow` does. */
+int ledger_alerts_turn(struct coordinator *c, struct dsdn_error *error);
+
+bool ledger_alert_is_raised(const struct coordinator *c, enum ledger_alert_kind kind,
+                            const struct dsdn_state *s);
+void ledger_alerts_metrics(const struct coordinator *c, struct dsdn_text *t);
+
+#endif

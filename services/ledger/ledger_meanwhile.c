@@ -1,0 +1,179 @@
+#include "services/ledger/ledger_meanwhile.h"
+
+#include "services/ledger/ledger.h"
+#include "statemachine/follow_owner.h"
+
+#include <assert.h>
+
+enum { ROOT_AGAIN_MS = 2, STANDBY_TURNS = 3 };
+
+/* ---- serving ---- */
+
+/* Subscribers and the host learn of a rollback only at the end of the tick. */
+static bool may_serve(const struct coordinator *c)
+{
+    struct dsdn_follow_status log;
+    if (!c->host.has_state || !c->host.server || !c->host.jobs || c->ledger->failure.code) return false;
+    dsdn_follow_status(c->follow, &log);
+    return !log.halted && log.rollbacks == c->host.log.rollbacks;
+}
+
+static void serve(struct coordinator *c, bool waits)
+{
+    struct ledger_meanwhile *m = &c->ledger->meanwhile;
+    assert(!m->is_serving);
+    m->is_serving = m->is_long = true;
+    loop_turn(&c->host.loop, waits && !c->serve.queue.first);
+    if (c->serve.queue.first || ledger_journal(c)) {
+        (void)intake_judge(&c->serve.queue);
+        loop_turn(&c->host.loop, false); /* sends the responses */
+    }
+    m->is_serving = false;
+    m->bytes = 0;
+}
+
+void ledger_pause(void *coordinator, size_t bytes)
+{
+    struct coordinator *c = coordinator;
+    c->ledger->meanwhile.bytes += bytes;
+    if (c->ledger->meanwhile.bytes < LEDGER_SLICE_BYTES || !may_serve(c)) return;
+    serve(c, false);
+    /* What has just run would otherwise wait for one more slice, although the standby answers sooner. */
+    const uint64_t record = ledger_journal(c) ? dsdn_batch_journal_end(ledger_journal(c)) : 0;
+    for (int turn = 0; turn < STANDBY_TURNS && ledger_preconfirm_awaits(c, record); turn++) serve(c, true);
+}
+
+void ledger_pause_again(struct coordinator *c)
+{
+    if (c->ledger->meanwhile.is_long) ledger_pause(c, LEDGER_SLICE_BYTES);
+}
+
+/* ---- handing over ---- */
+
+struct job {
+    struct work_item item;
+    void (*step)(void *argument);
+    void *argument;
+    bool has_ended;
+};
+
+static void on_run(struct work_item *item)
+{
+    const struct job *job = (struct job *)item;
+    job->step(job->argument);
+}
+
+static void on_done(struct work_item *item)
+{
+    ((struct job *)item)->has_ended = true;
+}
+
+/* The first walk over some tables makes their indexes, which must not happen while another thread reads them.
+ */
+static bool make_indexes(const struct dsdn_state *s)
+{
+    struct dsdn_walk walk = {.scan = false};
+    for (uint32_t i = 0; i < s->table_cnt && !walk.scan; i++)
+        if (s->tables[i].asked && !s->tables[i].index[0]) dsdn_walk_begin(&walk, &s->tables[i], 0, NULL, 0);
+    return !walk.scan;
+}
+
+void ledger_hand_over(struct coordinator *c, void (*step)(void *argument), void *argument)
+{
+    struct job job = {{.run = on_run, .done = on_done}, step, argument, false};
+    if (!may_serve(c) || !make_indexes(host_state(&c->host))) {
+        step(argument);
+        return;
+    }
+    c->host.follower.lent = true;
+    workers_add(c->host.jobs, WORK_USER, &job.item);
+    while (!job.has_ended) {
+        serve(c, true);
+        workers_done(c->host.jobs);
+    }
+    c->host.follower.lent = false;
+}
+
+void ledger_hand_over_scan(void *coordinator, void (*step)(void *argument), void *argument)
+{
+    struct coordinator *c = coordinator;
+    const struct dsdn_state *s = host_state(&c->host);
+    uint64_t rows = 0;
+    for (uint32_t i = 0; i < s->table_cnt; i++) rows += s->tables[i].live_cnt;
+    if (rows > LEDGER_SLICE_ROWS)
+        ledger_hand_over(c, step, argument);
+    else
+        step(argument);
+}
+
+/* ---- roots ---- */
+
+static bool root_takes_long(const struct dsdn_state *s)
+{
+    uint64_t rows = 0;
+    for (const struct dsdn_table *t = s->tables; t < s->tables + s->table_cnt; t++)
+        rows += t->tree ? t->dirty_cnt : t->live_cnt;
+    return rows > LEDGER_SLICE_ROWS;
+}
+
+static void ask_again(struct dsdn_request *r)
+{
+    void *coordinator = r->state;
+    r->state = NULL;
+    r->route->answer(coordinator, r);
+}
+
+bool ledger_waits_for_root(struct coordinator *c, struct dsdn_request *r)
+{
+    struct ledger_meanwhile *m = &c->ledger->meanwhile;
+    if (!c->host.follower.lent && (m->has_no_root || !root_takes_long(host_state(&c->host)))) return false;
+    m->wants_root = true;
+    r->state = c;
+    dsdn_request_after(r, ROOT_AGAIN_MS, ask_again);
+    return true;
+}
+
+/* After a failure, requests try for themselves, and so get the reason. */
+static void compute_root(void *coordinator)
+{
+    const struct coordinator *c = coordinator;
+    struct dsdn_roots roots;
+    c->ledger->meanwhile.has_no_root = dsdn_engine_root(dsdn_follow_engine(c->follow), 1, &roots, NULL) != 0;
+}
+
+void ledger_meanwhile_turn(struct coordinator *c)
+{
+    struct ledger_meanwhile *m = &c->ledger->meanwhile;
+    if (m->wants_root && root_takes_long(host_state(&c->host))) ledger_hand_over(c, compute_root, c);
+    m->wants_root = m->is_long = false;
+    m->bytes = 0;
+    c->host.busy |= c->serve.queue.first != NULL;
+}
+
+/* ---- the follower ---- */
+
+/* The pool has verified every transaction that the publisher takes from it. */
+static bool has_signed(void *coordinator, uint64_t sequence, const uint8_t hash[32])
+{
+    const struct coordinator *c = coordinator;
+    const struct dsdn_signed *own = c->signer ? dsdn_signer_find(c->signer, sequence) : NULL;
+    return own && dsdn_equal32(own->lock.hash, hash);
+}
+
+/* Every preconfirmation waits for the standby, which would otherwise not answer while it verifies the
+ * sequencer's batches. */
+static void hand_over_signatures(void *coordinator, void (*step)(void *argument), void *argument)
+{
+    struct coordinator *c = coordinator;
+    if (c->ledger->takeover.link.stream)
+        ledger_hand_over(c, step, argument);
+    else
+        step(argument);
+}
+
+void ledger_meanwhile_open(struct coordinator *c)
+{
+    static const struct dsdn_follow_owner owner = {has_signed, ledger_pause, ledger_hand_over_scan,
+                                                   hand_over_signatures};
+    dsdn_follow_set_owner(c->follow, &owner, c);
+}

@@ -1,0 +1,55 @@
+/* ledger_takeover.h: the standby's end of the link (ledger_link.h), and the decision to take over.
+ *
+ *     NEW --(the sequencer connects)--> SERVING --(--take-over, or silence for --take-over-after)--> REFUSING
+ *
+ * This *stance* belongs to one key as the standby for one epoch.  It never goes back, and is durable in
+ * DATA/stance before it has any effect.  A preconfirmation needs the standby's acknowledgement, and the
+ * standby signs only once it refuses those for good.  So its journal has every preconfirmation of the old key
+ * by then, and its publisher goes on from that journal as after a crash.  It is therefore safe to take over
+ * from a sequencer that is alive.  Whichever key wins the race for a batch keeps the promises.
+ *
+ * A sequencer sends empty rounds while it is idle, and while Celestia is down.  Its silence on the link
+ * counts only:
+ *
+ * - while SERVING, since a sequencer without --standby-address is always silent;
+ * - while this process runs and reads Celestia, since it could not have heard the sequencer or posted
+ *   otherwise;
+ * - since the last batch that the link had not carried, since that shows a sequencer that works behind a
+ *   partition. */
+#ifndef DSDN_SERVICES_LEDGER_LEDGER_TAKEOVER_H
+#define DSDN_SERVICES_LEDGER_LEDGER_TAKEOVER_H
+
+#include "net/lines.h"
+#include "services/ledger/ledger_link.h"
+
+struct coordinator;
+
+enum ledger_stance { LEDGER_STANCE_NEW, LEDGER_STANCE_SERVING, LEDGER_STANCE_REFUSING };
+
+struct ledger_takeover {
+    struct {
+        uint64_t epoch;
+        uint8_t key[32];
+        enum ledger_stance value;
+    } stance;       /* as in the file */
+    uint64_t epoch; /* that this process is taking over, or has; 0: none */
+
+    struct identity *identity;
+    struct listener *listener; /* NULL: there is no --standby-listen */
+    struct ledger_link link;
+    uint64_t silence_ms, turn_ms; /* the second is by clock_ticks */
+    uint8_t rescued[32];          /* the first batch of the last submission for the sequencer */
+    struct dsdn_trouble refusing, unfit;
+};
+
+int ledger_takeover_open(struct coordinator *c, struct dsdn_error *error);
+void ledger_takeover_close(struct ledger_takeover *t);
+/* Call it for each batch of the log, before the journal forgets it. */
+void ledger_takeover_applied(struct coordinator *c, uint64_t sequence);
+/* Call it after the role is known, and before the publisher's step. */
+int ledger_takeover_turn(struct coordinator *c, struct dsdn_error *error);
+
+/* The stance of this key as the standby that would begin that epoch. */
+enum ledger_stance ledger_takeover_stance(const struct coordinator *c, uint64_t epoch);
+
+#endif

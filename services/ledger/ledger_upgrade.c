@@ -1,0 +1,224 @@
+#include "services/ledger/ledger_upgrade.h"
+
+#include "log/choice.h"
+#include "services/ledger/ledger_alerts.h"
+#include "services/ledger/ledger_crashes.h"
+#include "sinks/publish/ledger_hooks.h"
+#include "statemachine/checkpoint.h"
+#include "statemachine/undo.h"
+#include "views/ledger_rules.h"
+
+#include <unistd.h>
+
+bool ledger_upgrade_wanted(const struct coordinator *c, const struct dsdn_state *s)
+{
+    uint64_t version = dsdn_head(s)->version;
+    bool awaits_first = version == DSDN_RULES(0) && dsdn_rules_recorded(c->catalogue, s);
+    return (c->options->upgrade || awaits_first) && version < c->catalogue->version;
+}
+
+bool ledger_upgrade_due(const struct coordinator *c, const struct dsdn_state *s)
+{
+    return ledger_upgrade_wanted(c, s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt;
+}
+
+bool ledger_upgrade_hides_rules(const struct coordinator *c, const struct dsdn_engine *e)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    return ledger_upgrade_wanted(c, s) && dsdn_engine_rules(e)->version > dsdn_head(s)->version;
+}
+
+size_t ledger_upgrade_room(void *self, const struct dsdn_state *s)
+{
+    const struct coordinator *c = self;
+    return DSDN_LEDGER_BUNDLE_MAX + (ledger_upgrade_due(c, s) ? c->catalogue->rules->module.len : 0);
+}
+
+static bool becomes_strict(const struct coordinator *c)
+{
+    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
+    return c->catalogue->strict_since &&
+           !dsdn_is_strict(dsdn_engine_rules(e), dsdn_head(dsdn_engine_state(e))->version);
+}
+
+int ledger_upgrade_add(const struct coordinator *c, struct dsdn_batch_builder *builder,
+                       struct dsdn_error *error)
+{
+    struct dsdn_buffer payload = {0};
+    int rc = dsdn_rules_encode(c->catalogue, &payload, error);
+    if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
+    if (!rc && becomes_strict(c))
+        rc = dsdn_batch_builder_event(builder, DSDN_TYPE_STRICT_ANNOUNCED, 1, (const uint8_t[]){0}, 1, error);
+    if (!rc)
+        rc = dsdn_batch_builder_event(builder, DSDN_TYPE_RULES_PUBLISHED, 1, payload.bytes,
+                                      (uint32_t)payload.len, error);
+    dsdn_buffer_free(&payload);
+    return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
+}
+
+static int keep_values(const char *owner, const char *member, const char *older_doc, const char *newer_doc,
+                       struct dsdn_error *error)
+{
+    struct dsdn_choices values = dsdn_choices_of(older_doc);
+    struct dsdn_view name;
+    uint64_t was, is;
+    while (values.declared && dsdn_choices_next(&values, &was, &name))
+        if (dsdn_choice_number(newer_doc, (const char *)name.bytes, name.len, &is) && is != was)
+            return dsdn_fail(
+                error, DSDN_E_CATALOGUE,
+                "the value \"%.*s\" of %s.%s must keep its number %llu; add new values at the end",
+                (int)name.len, (const char *)name.bytes, owner, member, (unsigned long long)was);
+    return DSDN_OK;
+}
+
+/* Descriptions do not decide whether a batch is valid, but renumbering would change what stored rows mean. */
+static int keep_enumerations(const struct dsdn_catalogue *older, const struct dsdn_catalogue *newer,
+                             struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; i < older->table_cnt && i < newer->table_cnt; i++) {
+        const struct dsdn_column *a = dsdn_table_columns(&older->tables[i]),
+                                 *b = dsdn_table_columns(&newer->tables[i]);
+        for (; !rc && a->name && b->name; a++, b++)
+            rc = keep_values(older->tables[i].name, a->name, a->doc, b->doc, error);
+    }
+    for (uint32_t i = 0; i < older->events->event_cnt && i < newer->events->event_cnt; i++) {
+        const struct dsdn_event_desc *event = &older->events->events[i];
+        const struct dsdn_field *a = dsdn_event_fields(event),
+                                *b = dsdn_event_fields(&newer->events->events[i]);
+        for (; !rc && a->name && b->name; a++, b++)
+            rc = keep_values(event->name, a->name, a->doc, b->doc, error);
+    }
+    return rc;
+}
+
+static int check_publishing(struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    const struct dsdn_rules *own = c->catalogue->rules;
+    const struct dsdn_rules_record next = {DSDN_RULES_NUMBER(c->catalogue->version), own->identity,
+                                           (uint32_t)own->module.len, own->module.bytes};
+    if (DSDN_BATCH_FIXED_LEN + ledger_upgrade_room(c, s) > (uint64_t)DSDN_SETTING(s, batch_max))
+        return dsdn_fail(
+            error, DSDN_E_CATALOGUE,
+            "the module has %u bytes, which do not fit in a batch: this ledger's batch_max is %lld",
+            next.size, (long long)DSDN_SETTING(s, batch_max));
+    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
+    int rc = dsdn_rules_check_next(e, dsdn_head(s)->version, &next, error);
+    return rc ? rc : keep_enumerations(dsdn_engine_rules(e), c->catalogue, error);
+}
+
+int ledger_upgrade_check(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = host_state(&c->host);
+    struct dsdn_rules_record record;
+    if (!c->host.has_state || !c->catalogue->rules) return DSDN_OK;
+    if (dsdn_rules_find(s, DSDN_RULES_NUMBER(c->catalogue->version), &record))
+        return dsdn_rules_match(c->catalogue, &record, error);
+    return ledger_upgrade_due(c, s) ? check_publishing(c, s, error) : DSDN_OK;
+}
+
+/* ---- trying the migrations ---- */
+
+static int copy_engine(const struct coordinator *c, struct dsdn_engine *e, struct dsdn_engine **copy,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_engine_options engine = {.hash_seed = dsdn_engine_seed(e)};
+    const struct dsdn_checkpoint_options restore = {.engine = &engine, .skip_verify = true};
+    const struct dsdn_view genesis = {c->genesis.bytes, c->genesis.len};
+    int rc = dsdn_checkpoint_write(e, genesis, 1, &dsdn_io_system, c->scratch_path, NULL, error);
+    if (!rc)
+        rc = dsdn_checkpoint_restore(c->catalogue, &restore, &dsdn_io_system, c->scratch_path, copy, NULL,
+                                     error);
+    (void)unlink(c->scratch_path);
+    return rc;
+}
+
+static int check_empty_batch(const struct coordinator *c, struct dsdn_engine *e,
+                             const struct dsdn_batch *last, struct ledger_checks *checks,
+                             struct dsdn_error *error)
+{
+    struct dsdn_header header = last->header;
+    struct dsdn_prepared prepared = {0};
+    struct dsdn_view batch;
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for trying the migrations");
+    header.sequence++;
+    memcpy(header.prev, last->hash, sizeof header.prev);
+    int rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, error);
+    if (!rc)
+        rc = dsdn_prepare(&prepared, dsdn_engine_catalogue(e), dsdn_engine_seed(e), batch.bytes, batch.len,
+                          error);
+    if (!rc) rc = ledger_crashes_apply(e, &prepared, error);
+    if (!rc) rc = ledger_checks_batch(checks, e, &c->genesis, &prepared, error);
+    dsdn_prepared_free(&prepared);
+    dsdn_batch_builder_free(builder);
+    return rc;
+}
+
+/* Migrations are the first rules of their batch. */
+static int check_migrated(const struct dsdn_state *s, struct dsdn_error *error)
+{
+    char text[DSDN_RULE_FAULT_TEXT];
+    uint32_t cnt;
+    const struct dsdn_rule_fault *first = dsdn_rule_faults(s, &cnt);
+    if (!cnt || first->step != DSDN_STEP_SCHEDULE) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_CATALOGUE,
+                     "rules %u were not published, because a migration fails on this ledger's rows: %.200s. "
+                     "Correct it, or start without --upgrade",
+                     DSDN_RULES_NUMBER(dsdn_head(s)->version), dsdn_rule_fault_text(first, text));
+}
+
+static int refuse_breach(const struct ledger_note *breach, bool knows_old_breaches, struct dsdn_error *error)
+{
+    const char *advice = "Correct it, or repair the rows in a migration";
+    if (breach->kind == NOTE_UNBALANCED)
+        advice = "Declare each movement";
+    else if (!dsdn_zero32(breach->previous))
+        advice = "It is broken already, but with another text. Repair all rows, or keep the text";
+    else if (!knows_old_breaches)
+        advice = "Correct it or the rows. If it is broken already, first start once with the old module";
+    return dsdn_fail(
+        error, DSDN_E_CATALOGUE,
+        "rules %u were not published, because the ledger's rows would break their invariant \"%.48s\": %.150s. %s",
+        (unsigned)breach->rules, breach->name, breach->text, advice);
+}
+
+int ledger_upgrade_try(const struct coordinator *c, struct dsdn_engine *e,
+                       const struct dsdn_batch *publishing, struct dsdn_error *error)
+{
+    struct dsdn_engine *copy = NULL;
+    struct ledger_checks checks = {0};
+    const bool knows_old_breaches =
+        !ledger_upgrade_hides_rules(c, e) || ledger_alert_is_raised(c, ALERT_INVARIANT, dsdn_engine_state(e));
+    int rc = ledger_checks_begin(&checks, e, knows_old_breaches ? &c->genesis : NULL, error);
+    if (!rc) rc = copy_engine(c, e, &copy, error);
+    if (!rc) rc = check_empty_batch(c, copy, publishing, &checks, error);
+    if (!rc) rc = check_migrated(dsdn_engine_state(copy), error);
+    for (uint64_t i = checks.at.inherited_cnt; !rc && i < checks.at.cnt; i++)
+        if (ledger_note_is_breach(&checks.notes[i]))
+            rc = refuse_breach(&checks.notes[i], knows_old_breaches, error);
+    ledger_checks_free(&checks);
+    dsdn_engine_free(copy);
+    return rc;
+}
+
+/* ---- serving the module ---- */
+
+void ledger_serve_module(void *self, struct dsdn_request *r)
+{
+    const struct coordinator *c = self;
+    const struct dsdn_catalogue *rules = dsdn_engine_rules(dsdn_follow_engine(c->follow));
+    struct dsdn_text t;
+    if (ledger_upgrade_wanted(c, host_state(&c->host))) rules = c->catalogue;
+    if (!rules->rules || !rules->rules->module.len) {
+        dsdn_answer_error(r, 404, "NOT_FOUND", "this ledger has native rules");
+        return;
+    }
+    dsdn_text_init(&t, 3 * (size_t)DSDN_RULES_MODULE_MAX, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_member_u64(&t, "rules", DSDN_RULES_NUMBER(rules->version));
+    dsdn_text_member_hex(&t, "webassembly", rules->rules->module.bytes, rules->rules->module.len);
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    dsdn_answer_text(r, 200, "application/json", &t);
+}

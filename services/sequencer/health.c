@@ -1,0 +1,50 @@
+/* health.c: whether a transaction that is submitted now will be published soon. */
+#include "services/ledger/ledger.h"
+
+static const char *advice_for(enum dsdn_publisher_state state)
+{
+    return state == DSDN_PUBLISHER_NO_AUTHORITY ? "set --key to the sequencer's key, which the genesis or the log names"
+           : state == DSDN_PUBLISHER_HALTED     ? "install a newer version"
+                                                : "wait";
+}
+
+bool coordinator_is_refused(const struct coordinator *c)
+{
+    const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
+    return posting->cnt > DSDN_OUTAGE_REFUSALS || (posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED);
+}
+
+bool coordinator_lacks_node(const struct coordinator *c)
+{
+    const struct dsdn_da_health health = dsdn_da_health(c->da);
+    return health.cannot_post && !health.cannot_read && !c->da->from_peers;
+}
+
+static void judge_publishing(struct health *h, const struct coordinator *c, enum dsdn_publisher_state state)
+{
+    const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
+    /* Without a share there is nothing to wait for: the next one is of a new key, and ends the wait (dsdn_seats_begin). */
+    if (state == DSDN_PUBLISHER_FRESH_LOCK && c->committee && dsdn_zero32(c->key.public_key)) return;
+    if (state == DSDN_PUBLISHER_NO_AUTHORITY && committee_forwards(coordinator_members(c))) return; /* others publish for it */
+    if (state == DSDN_PUBLISHER_NO_AUTHORITY && c->ledger && c->ledger->keys.role == LEDGER_STANDBY)
+        health_because(h, "STANDBY", "submit to the sequencer", "this is the standby, which reads the log and signs nothing");
+    else if (state != DSDN_PUBLISHER_PUBLISHING && state != DSDN_PUBLISHER_FULL && state != DSDN_PUBLISHER_NEEDS_DIRECT)
+        health_because(h, dsdn_publisher_state_name(state), advice_for(state), "%s",
+                       dsdn_publisher_state_text(state));
+    else if (coordinator_is_refused(c))
+        health_because(h, "POSTING", posting->meaning.advice, "the Celestia node does not accept batches: %s",
+                       posting->error.message);
+    else if (coordinator_lacks_node(c))
+        health_because(h, "POSTING", "check that the Celestia node is running and reachable, and that it accepts the token",
+                       "the Celestia node does not respond, so this host cannot post; it reads from other sources meanwhile");
+}
+
+void coordinator_health(const struct coordinator *c, struct health *h)
+{
+    struct dsdn_publisher_status publisher;
+    dsdn_publisher_status(c->publisher, &publisher);
+    judge_publishing(h, c, publisher.state);
+    if (publisher.state == DSDN_PUBLISHER_CATCHING_UP) return;
+    committee_health(coordinator_members(c), h);
+    rival_health(c, h);
+}
