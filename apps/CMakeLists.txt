@@ -19,7 +19,7 @@ function(program name folder)
 endfunction()
 
 program(dsdn dsdn dsdn_playground dsdn_arweave dsdn_deploy dsdn_folders dsdn_wallet dsdn_client dsdn_service_s3 dsdn_cli)
-program(dsdn-coordinator coordinator dsdn_service_coordinator dsdn_cli)
+program(dsdn-coordinator coordinator dsdn_service_coordinator dsdn_service_ledger dsdn_cli)
 program(dsdn-devnet devnet dsdn_adapters dsdn_cli)
 program(dsdn-host host dsdn_service_coordinator dsdn_service_validator dsdn_wallet dsdn_cli)
 program(dsdn-ingress ingress dsdn_service_gateway dsdn_cli)

@@ -10,6 +10,7 @@
 #include "services/coordinator/implied.h"
 #include "services/coordinator/serving.h"
 #include "services/host/service.h"
+#include "services/ledger/service.h"
 #include "sinks/committee/accuse.h"
 #include "statemachine/engine.h"
 #include "views/catalogue_load.h"
@@ -25,7 +26,7 @@ static int run(const struct coordinator_options *o, struct dsdn_error *error)
 {
     struct dsdn_lines lines;
     char text[1024];
-    int rc = coordinator_run(o, error);
+    int rc = ledger_is_named(o) ? ledger_run(o, error) : coordinator_run(o, error);
     if (!rc || service_lines(&lines, o->host.log_format, true, false, NULL)) return rc;
     dsdn_error_format(error, text, sizeof text);
     dsdn_line(&lines, DSDN_ERROR_LINE, "coordinator", "%s", text);

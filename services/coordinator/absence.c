@@ -18,7 +18,7 @@ static struct absence survey(const struct coordinator *c)
 {
     struct absence found = {.members = 0};
     for (enum dsdn_da_kind kind = DSDN_DA_QUORUM; kind <= DSDN_DA_EMERGENCY; kind++) {
-        const struct dsdn_da *layer = c->host.follower.router.layers[kind];
+        const struct dsdn_da *layer = c->seq.host.follower.router.layers[kind];
         for (uint32_t i = 0; layer && i < layer_members(dsdn_fallback_members(layer)); i++) {
             const struct dsdn_certify_member *m = dsdn_fallback_member(layer, i);
             found.members++;
@@ -38,11 +38,11 @@ uint32_t absence_count(const struct coordinator *c)
 
 void absence_turn(struct coordinator *c)
 {
-    struct outage *o = &c->outage;
+    struct outage *o = &c->seq.outage;
     struct absence a = survey(c);
     char text[sizeof o->absence.message];
     if (!a.absent) {
-        dsdn_trouble_off(c->lines, &o->absence, "fallback");
+        dsdn_trouble_off(c->seq.lines, &o->absence, "fallback");
         return;
     }
     snprintf(text, sizeof text, "no response from %u of %.40s (%.100s: %.120s); %s", a.absent, COUNTED(a.members, "validator", "validators"),
@@ -51,5 +51,5 @@ void absence_turn(struct coordinator *c)
              : outage_routes(o) ? "too few are left to certify batches, so transactions wait"
                                 : "too few are left to certify batches in an outage");
     o->absence.passing_ms = PASSING_MS;
-    dsdn_trouble_on(c->lines, &o->absence, "fallback", text, "start them, or correct their addresses; /status lists them under fallback.layers");
+    dsdn_trouble_on(c->seq.lines, &o->absence, "fallback", text, "start them, or correct their addresses; /status lists them under fallback.layers");
 }

@@ -18,7 +18,7 @@ static void on_write(void *self, const struct trail_write *w)
     api_put_hex(&t, "bundle", w->message);
     api_put_write(&t, w);
     dsdn_text_close(&t, '}');
-    if (!t.failed) dsdn_feed_tell(&a->c->serve.lines, "bundle", t.bytes, t.len);
+    if (!t.failed) dsdn_feed_tell(&a->c->seq.serve.lines, "bundle", t.bytes, t.len);
     dsdn_text_free(&t);
 }
 
@@ -27,9 +27,9 @@ int api_open(struct coordinator *c, struct dsdn_error *error)
     struct api *a = c->api = calloc(1, sizeof *a);
     if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     a->c = c;
-    a->trail = trail_open(c->follow);
-    if (c->options->api->mock) a->mock = mock_new(c);
-    if (!a->trail || (c->options->api->mock && !a->mock)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    a->trail = trail_open(c->seq.follow);
+    if (c->seq.options->api->mock) a->mock = mock_new(c);
+    if (!a->trail || (c->seq.options->api->mock && !a->mock)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     a->trail->told = on_write;
     a->trail->self = a;
     return DSDN_OK;
@@ -141,12 +141,12 @@ static const char *type_name(uint16_t type)
 static void put_audit(struct api *a, struct dsdn_text *t)
 {
     struct dsdn_follow_status status;
-    dsdn_follow_status(a->c->follow, &status);
+    dsdn_follow_status(a->c->seq.follow, &status);
     dsdn_text_key(t, "audit");
     dsdn_text_open(t, '{');
     api_put(t, "next", status.next);
     api_put(t, "settled", status.settled);
-    if (a->c->host.phase == HOST_STALLED) api_put_bool(t, "stale", true);
+    if (a->c->seq.host.phase == HOST_STALLED) api_put_bool(t, "stale", true);
     dsdn_text_key(t, "events");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < a->behind_cnt; i++) {
@@ -173,7 +173,7 @@ void api_end(struct api *a, struct dsdn_request *r, unsigned status, struct dsdn
 
 void api_envelope(struct api *a, struct dsdn_text *t, bool good)
 {
-    const struct health *h = &a->c->host.health;
+    const struct health *h = &a->c->seq.host.health;
     dsdn_text_key(t, "summary");
     dsdn_text_open(t, '{');
     api_put_bool(t, "ok", good);
@@ -196,7 +196,7 @@ void api_envelope(struct api *a, struct dsdn_text *t, bool good)
 
 const struct dsdn_state *api_state(const struct api *a)
 {
-    return dsdn_engine_state(dsdn_follow_engine(a->c->follow));
+    return dsdn_engine_state(dsdn_follow_engine(a->c->seq.follow));
 }
 
 static bool hex_id(const char *name, uint8_t id[32])

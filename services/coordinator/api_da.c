@@ -5,8 +5,8 @@
 
 static void put_fallback(const struct api *a, struct dsdn_text *t)
 {
-    const struct coordinator_api *o = a->c->options->api;
-    const struct fallback *f = &a->c->host.follower.fallback;
+    const struct coordinator_api *o = a->c->seq.options->api;
+    const struct fallback *f = &a->c->seq.host.follower.fallback;
     api_put_bool(t, "enabled", o->fallback || f->cnt);
     api_put_text(t, "type", !f->cnt ? o->fallback_type : fallback_quorum(f) ? "quorum" : "emergency");
     api_put_bool(t, "configured", f->cnt != 0);
@@ -15,12 +15,12 @@ static void put_fallback(const struct api *a, struct dsdn_text *t)
 static void put_layers(const struct api *a, struct dsdn_text *t)
 {
     dsdn_text_key(t, "layers");
-    fallback_write(&a->c->host.follower.fallback, t);
+    fallback_write(&a->c->seq.host.follower.fallback, t);
 }
 
 static const char *status_name(const struct api *a)
 {
-    return dsdn_primary_status_name(a->c->outage.rules.monitor.status);
+    return dsdn_primary_status_name(a->c->seq.outage.rules.monitor.status);
 }
 
 static void put_last(struct dsdn_text *t, const char *key, uint64_t cnt)
@@ -34,7 +34,7 @@ static void put_last(struct dsdn_text *t, const char *key, uint64_t cnt)
 void api_da_metrics(void *self, struct dsdn_request *r)
 {
     struct api *a = api_of(self);
-    struct dsdn_submitter_spent spent = backfill_total_spent(a->c);
+    struct dsdn_submitter_spent spent = backfill_total_spent(&a->c->seq);
     struct dsdn_text t;
     api_begin(a, &t);
     api_put(&t, "submissions", spent.submissions);
@@ -44,7 +44,7 @@ void api_da_metrics(void *self, struct dsdn_request *r)
     put_last(&t, "last_ordinal", dsdn_head(api_state(a))->event_count);
     api_details(&t);
     dsdn_text_key(&t, "primary");
-    dsdn_da_write(a->c->da, &t);
+    dsdn_da_write(a->c->seq.da, &t);
     put_layers(a, &t);
     api_end(a, r, 200, &t);
 }
@@ -54,17 +54,17 @@ void api_da_routing(void *self, struct dsdn_request *r)
     struct api *a = api_of(self);
     struct dsdn_text t;
     api_begin(a, &t);
-    bool away = outage_routes(&a->c->outage);
-    api_put_text(&t, "layer", dsdn_batch_route_name(outage_route(a->c)));
+    bool away = outage_routes(&a->c->seq.outage);
+    api_put_text(&t, "layer", dsdn_batch_route_name(outage_route(&a->c->seq)));
     api_put_text(&t, "reason",
-                 !a->c->host.follower.fallback.cnt ? "no fallback layer is configured"
-                 : outage_is_manual(a->c)   ? "fallback was entered manually"
+                 !a->c->seq.host.follower.fallback.cnt ? "no fallback layer is configured"
+                 : outage_is_manual(&a->c->seq)   ? "fallback was entered manually"
                  : away                     ? "Celestia is unavailable, or does not have all batches yet"
                                             : "Celestia is available");
     api_details(&t);
-    api_put_text(&t, "primary", a->c->da->name);
-    api_put_bool(&t, "healthy", !a->c->host.health.code);
-    api_put_text(&t, "trouble", a->c->host.health.code ? WITHOUT_PATHS(a->c->host.health.message) : NULL);
+    api_put_text(&t, "primary", a->c->seq.da->name);
+    api_put_bool(&t, "healthy", !a->c->seq.host.health.code);
+    api_put_text(&t, "trouble", a->c->seq.host.health.code ? WITHOUT_PATHS(a->c->seq.host.health.message) : NULL);
     api_end(a, r, 200, &t);
 }
 
@@ -84,25 +84,25 @@ static void put_settings(const struct dsdn_outage *o, struct dsdn_text *t)
 void api_fallback_status(void *self, struct dsdn_request *r)
 {
     struct api *a = api_of(self);
-    const struct coordinator_api *o = a->c->options->api;
-    const struct outage *outage = &a->c->outage;
-    const struct fallback *layers = &a->c->host.follower.fallback;
-    uint64_t now = clock_ticks(), worked = a->c->host.health.head_ms ? a->c->host.health.head_ms : a->c->host.health.begun_ms;
+    const struct coordinator_api *o = a->c->seq.options->api;
+    const struct outage *outage = &a->c->seq.outage;
+    const struct fallback *layers = &a->c->seq.host.follower.fallback;
+    uint64_t now = clock_ticks(), worked = a->c->seq.host.health.head_ms ? a->c->seq.host.health.head_ms : a->c->seq.host.health.begun_ms;
     struct dsdn_text t;
     api_begin(a, &t);
     api_put_text(&t, "status", status_name(a));
     put_fallback(a, &t);
     api_put_bool(&t, "fallback_active", outage_routes(outage));
-    api_put_bool(&t, "manual", outage_is_manual(a->c));
-    if (a->c->host.has_state)
-        api_put(&t, "pending", outage_pending(a->c));
+    api_put_bool(&t, "manual", outage_is_manual(&a->c->seq));
+    if (a->c->seq.host.has_state)
+        api_put(&t, "pending", outage_pending(&a->c->seq));
     else
         api_put_text(&t, "pending", NULL); /* certified batches may not be applied again yet */
     api_details(&t);
-    api_put_text(&t, "reason", a->c->host.health.code ? WITHOUT_PATHS(a->c->host.health.message) : NULL);
-    api_put(&t, "celestia_last_blob_height", a->c->host.health.head);
+    api_put_text(&t, "reason", a->c->seq.host.health.code ? WITHOUT_PATHS(a->c->seq.host.health.message) : NULL);
+    api_put(&t, "celestia_last_blob_height", a->c->seq.host.health.head);
     api_put(&t, "celestia_last_success", clock_time() - (now - worked)); /* Unix time in ms */
-    api_put(&t, "celestia_latency_ms", a->c->host.health.interval_ms);             /* between blocks */
+    api_put(&t, "celestia_latency_ms", a->c->seq.host.health.interval_ms);             /* between blocks */
     api_put(&t, "since_ms", now - outage->rules.monitor.since_ms);
     api_put_text(&t, "quorum_validators", o->quorum_validators); /* what was asked for */
     api_put(&t, "quorum_threshold", fallback_quorum_percent(layers));
@@ -123,7 +123,7 @@ void api_fallback_status(void *self, struct dsdn_request *r)
 
 static void set_manual(void *self, struct dsdn_request *r, bool manual)
 {
-    const char *refusal = outage_set_manual(api_of(self)->c, manual);
+    const char *refusal = outage_set_manual(&api_of(self)->c->seq, manual);
     if (refusal)
         api_refuse(r, API_NO_FALLBACK, refusal);
     else
@@ -144,7 +144,7 @@ void api_fallback_leave(void *self, struct dsdn_request *r)
  * it cannot be read. */
 static const struct api_batch *pending_batch(struct api *a, uint64_t sequence)
 {
-    struct dsdn_store *store = dsdn_follow_store(a->c->follow);
+    struct dsdn_store *store = dsdn_follow_store(a->c->seq.follow);
     struct api_batch *batch = &a->pending[sequence % API_PENDING_MAX];
     struct dsdn_buffer buffer = {NULL, 0, 0};
     struct dsdn_position position;
@@ -163,7 +163,7 @@ static const struct api_batch *pending_batch(struct api *a, uint64_t sequence)
 static void put_pending(struct api *a, struct dsdn_text *t, uint64_t sequence)
 {
     const struct api_batch *batch = pending_batch(a, sequence);
-    enum dsdn_finality finality = dsdn_sequencer_finality(dsdn_follow_sequencer(a->c->follow), sequence);
+    enum dsdn_finality finality = dsdn_sequencer_finality(dsdn_follow_sequencer(a->c->seq.follow), sequence);
     dsdn_text_open(t, '{');
     api_put(t, "original_sequence", sequence);
     if (batch) {
@@ -180,9 +180,9 @@ void api_fallback_pending(void *self, struct dsdn_request *r)
     struct api *a = api_of(self);
     struct dsdn_follow_status log;
     struct dsdn_text t;
-    dsdn_follow_status(a->c->follow, &log);
+    dsdn_follow_status(a->c->seq.follow, &log);
     api_begin(a, &t);
-    api_put(&t, "pending", outage_pending(a->c));
+    api_put(&t, "pending", outage_pending(&a->c->seq));
     put_fallback(a, &t);
     api_details(&t);
     dsdn_text_key(&t, "blobs");
@@ -202,10 +202,10 @@ static void put_looked(struct dsdn_text *t, const char *id, const char *en)
 
 static void put_why_brought(const struct api *a, struct dsdn_text *t)
 {
-    if (!outage_pending(a->c))
+    if (!outage_pending(&a->c->seq))
         put_looked(t, "semua batch log ini sudah ada di lapisan utama: tidak ada yang perlu dikirim",
                    "Celestia has every batch of this log: there is nothing to reconcile");
-    else if (outage_routes(&a->c->outage))
+    else if (outage_routes(&a->c->seq.outage))
         put_looked(t, "lapisan utama tidak bekerja: batch yang tertunda dikirim setelah ia kembali",
                    "Celestia is unavailable: the pending batches will be posted when it returns");
     else
@@ -216,13 +216,13 @@ static void put_why_brought(const struct api *a, struct dsdn_text *t)
 void api_fallback_reconcile(void *self, struct dsdn_request *r)
 {
     struct api *a = api_of(self);
-    const struct coordinator_api *o = a->c->options->api;
-    struct outage *outage = &a->c->outage;
+    const struct coordinator_api *o = a->c->seq.options->api;
+    struct outage *outage = &a->c->seq.outage;
     struct dsdn_text t;
     outage->rules.again_ms = 0;
     api_begin(a, &t);
     api_put(&t, "reconciled", outage->rules.reconciled);
-    api_put(&t, "pending", outage_pending(a->c));
+    api_put(&t, "pending", outage_pending(&a->c->seq));
     put_fallback(a, &t);
     api_details(&t);
     put_why_brought(a, &t);
@@ -253,11 +253,11 @@ static void put_compared(const struct fallback *f, struct dsdn_text *t)
 void api_fallback_consistency(void *self, struct dsdn_request *r)
 {
     struct api *a = api_of(self);
-    const struct fallback *f = &a->c->host.follower.fallback;
+    const struct fallback *f = &a->c->seq.host.follower.fallback;
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_roots roots;
     struct dsdn_text t;
-    if (dsdn_engine_root(dsdn_follow_engine(a->c->follow), 1, &roots, &why)) {
+    if (dsdn_engine_root(dsdn_follow_engine(a->c->seq.follow), 1, &roots, &why)) {
         api_refuse(r, API_UNAVAILABLE, why.message);
         return;
     }

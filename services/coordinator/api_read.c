@@ -225,24 +225,24 @@ void api_system(void *self, struct dsdn_request *r)
     const struct dsdn_sys_row_head *head = dsdn_head(api_state(a));
     struct dsdn_text t;
     char version[32];
-    if (r->values[0].given && !a->c->host.has_state) {
+    if (r->values[0].given && !a->c->seq.host.has_state) {
         api_refuse(r, API_CATCHING_UP, NULL);
         return;
     }
     api_begin(a, &t);
     api_put_text(&t, "version", DSDN_VERSION);
     dsdn_text_key(&t, "network");
-    dsdn_text_bytes(&t, a->c->genesis.event.network_id.bytes, a->c->genesis.event.network_id.len);
+    dsdn_text_bytes(&t, a->c->seq.genesis.event.network_id.bytes, a->c->seq.genesis.event.network_id.len);
     api_put_bool(&t, "mock_da", a->mock != NULL);
     api_details(&t);
-    api_put_hex(&t, "genesis", a->c->genesis.hash);
+    api_put_hex(&t, "genesis", a->c->seq.genesis.hash);
     snprintf(version, sizeof version, "%u.%u.%u", (unsigned)(head->version >> 32),
              (unsigned)(head->version >> 16 & 0xffff), (unsigned)(head->version & 0xffff));
     api_put_text(&t, "protocol", version);
-    api_put_text(&t, "da", a->c->da->name);
+    api_put_text(&t, "da", a->c->seq.da->name);
     api_put_hex(&t, "authority", head->authority);
     api_put(&t, "events", head->event_count);
-    api_put(&t, "uptime_ms", clock_ticks() - a->c->host.health.begun_ms);
+    api_put(&t, "uptime_ms", clock_ticks() - a->c->seq.host.health.begun_ms);
     if (r->values[0].given) { /* what somebody who signs by himself has to know */
         uint32_t row = dsdn_sys_nonce_find(api_state(a), r->values[0].id);
         api_put(&t, "nonce", row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(api_state(a), row)->highest);

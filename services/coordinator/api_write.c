@@ -140,11 +140,11 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
         api_refuse(r, API_MALFORMED, why.code ? why.message : "bundle: it must contain the event that this route submits");
     } else if (b->reporter && !dsdn_equal32(b->reporter, bundle.author)) {
         api_refuse(r, API_REFUSED, "bundle: it must be signed by the node that the path names");
-    } else if (!serve_takes_bundles(a->c)) {
+    } else if (!serve_takes_bundles(&a->c->seq)) {
         api_refuse(r, API_UNAVAILABLE,
                    "this coordinator cannot publish: it is not the sequencer, or it needs an upgrade");
     } else {
-        enum dsdn_pool_answer answer = dsdn_pool_offer(a->c->pool, dsdn_follow_engine(a->c->follow),
+        enum dsdn_pool_answer answer = dsdn_pool_offer(a->c->seq.pool, dsdn_follow_engine(a->c->seq.follow),
                                                        clock_time(), bytes, len, &used, message, &why);
         if (answer == DSDN_POOL_ACCEPTED) committee_share(coordinator_members(a->c), bytes, len);
         /* Repeats are free, so they must not push other writes out of the trail. */
@@ -152,7 +152,7 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
             answer == DSDN_POOL_KNOWN ? trail_write_find(a->trail, message) : NULL;
         /* Anybody can repeat a heartbeat, and its signature does not cover the report. */
         bool reports = b->reporter && answer == DSDN_POOL_ACCEPTED;
-        if (answer <= DSDN_POOL_KNOWN && dsdn_pool_sync(a->c->pool, &why)) answer = DSDN_POOL_UNAVAILABLE;
+        if (answer <= DSDN_POOL_KNOWN && dsdn_pool_sync(a->c->seq.pool, &why)) answer = DSDN_POOL_UNAVAILABLE;
         if (answer > DSDN_POOL_KNOWN)
             refuse_offer(r, answer, &why);
         else if (!reports || scheduler_save_report(a, r, b->reporter, b->document.root))
@@ -415,8 +415,8 @@ static void beat(struct api *a, struct dsdn_request *r, struct body *b, const st
         api_refuse(r, API_SIGNATURE_NEEDED, "the node has its own key");
         return;
     }
-    dsdn_follow_status(a->c->follow, &status);
-    if (dsdn_engine_root(dsdn_follow_engine(a->c->follow), 1, &roots, &why)) {
+    dsdn_follow_status(a->c->seq.follow, &status);
+    if (dsdn_engine_root(dsdn_follow_engine(a->c->seq.follow), 1, &roots, &why)) {
         api_refuse(r, API_UNAVAILABLE, why.message);
         return;
     }
@@ -489,7 +489,7 @@ static const char *finality_name(const struct api *a, const struct trail_write *
     static const char *const names[] = {[DSDN_FINALITY_EMERGENCY] = "emergency", [DSDN_FINALITY_QUORUM] = "quorum",
                                         [DSDN_FINALITY_PRIMARY] = "primary", [DSDN_FINALITY_SETTLED] = "settled"};
     if (w->state == TRAIL_PENDING) return NULL;
-    return names[w->state == TRAIL_FINAL ? DSDN_FINALITY_SETTLED : dsdn_sequencer_finality(dsdn_follow_sequencer(a->c->follow), w->sequence)];
+    return names[w->state == TRAIL_FINAL ? DSDN_FINALITY_SETTLED : dsdn_sequencer_finality(dsdn_follow_sequencer(a->c->seq.follow), w->sequence)];
 }
 
 void api_event(void *self, struct dsdn_request *r)

@@ -82,7 +82,7 @@ static void on_lie(void *self, uint16_t id, struct dsdn_view sign, struct dsdn_v
     (void)sign, (void)partial; /* they are in the record */
     m->lies++;
     snprintf(text, sizeof text, "member %u sent a wrong partial signature", id);
-    dsdn_trouble_on(m->c->lines, &m->lying, "committee", text,
+    dsdn_trouble_on(m->c->seq.lines, &m->lying, "committee", text,
                     "submit the evidence with `dsdn accuse DATA/members.journal`");
 }
 
@@ -110,37 +110,37 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
     char path[4096];
     if (!m) return DSDN_OK;
     m->c = c;
-    bool devnet = c->genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
-    snprintf(path, sizeof path, "%.4000s/members.journal", c->options->host.data);
-    int rc = dsdn_member_record_open(path, c->genesis.hash, RECORD_BYTES, &m->record, error);
+    bool devnet = c->seq.genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
+    snprintf(path, sizeof path, "%.4000s/members.journal", c->seq.options->host.data);
+    int rc = dsdn_member_record_open(path, c->seq.genesis.hash, RECORD_BYTES, &m->record, error);
     if (rc) return rc;
-    struct dsdn_seats_options seats = {.genesis = c->genesis.hash,
+    struct dsdn_seats_options seats = {.genesis = c->seq.genesis.hash,
                                        .key = &m->key,
-                                       .follow = c->follow,
-                                       .signer = c->signer,
+                                       .follow = c->seq.follow,
+                                       .signer = c->seq.signer,
                                        .record = m->record,
                                        .slot_ms = devnet ? SLOT_DEVNET_MS : SLOT_MS,
-                                       .first = c->genesis.event.coordinator,
+                                       .first = c->seq.genesis.event.coordinator,
                                        .bundles = committee_take_bundles,
                                        .lied = on_lie,
                                        .self = m};
     m->seats = dsdn_seats_new(&seats);
     m->builder = dsdn_batch_builder_new();
     if (!m->seats || !m->builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    snprintf(path, sizeof path, "%.4000s/keyring.journal", c->options->host.data);
+    snprintf(path, sizeof path, "%.4000s/keyring.journal", c->seq.options->host.data);
     struct dsdn_keyring_options keyring = {
-        .io = &dsdn_io_system, .path = path, .genesis = c->genesis.hash, .lock = &m->lock.with};
+        .io = &dsdn_io_system, .path = path, .genesis = c->seq.genesis.hash, .lock = &m->lock.with};
     rc = dsdn_keyring_open(&keyring, &m->keyring, error);
     if (!rc) rc = take_shares(m, error);
     if (rc) return rc;
-    struct dsdn_applicant_options applicant = {.genesis = c->genesis.hash,
+    struct dsdn_applicant_options applicant = {.genesis = c->seq.genesis.hash,
                                                .key = &m->key,
                                                .address = may_register(m) ? m->address : NULL,
                                                .keyring = m->keyring,
                                                .seats = m->seats};
-    if (c->options->validator) {
-        applicant.nonce = c->options->validator->nonce;
-        applicant.self = c->options->validator->self;
+    if (c->seq.options->validator) {
+        applicant.nonce = c->seq.options->validator->nonce;
+        applicant.self = c->seq.options->validator->self;
     } else {
         applicant.nonces_left = DSDN_OUTBOX_PLACES; /* what a dsdn-validator with this key can have under way */
     }
@@ -159,7 +159,7 @@ static const char *port_of(const char *address)
 int committee_add_peers(struct coordinator *c, struct dsdn_error *error)
 {
     const struct committee *m = c->committee;
-    struct peering *peering = &c->host.peering;
+    struct peering *peering = &c->seq.host.peering;
     char key[65], peer[sizeof key + ROSTER_ADDRESS];
     if (!m || !peering->joined || strcmp(port_of(peering->listen), port_of(m->address)) != 0) return DSDN_OK;
     peering->seat = m->address;
@@ -180,12 +180,12 @@ int committee_listen(struct coordinator *c, struct dsdn_error *error)
                                          .requests = COMMITTEE_REQUESTS,
                                          .halves_max = COMMITTEE_HALVES,
                                          .refusals = true};
-    const char *address = c->options->seat ? c->options->seat : m->address;
-    if (c->options->validator) {
-        address = c->host.shared_listen;
+    const char *address = c->seq.options->seat ? c->seq.options->seat : m->address;
+    if (c->seq.options->validator) {
+        address = c->seq.host.shared_listen;
         if (carrier.message_max < DSDN_WITNESS_FRAME_MAX) carrier.message_max = DSDN_WITNESS_FRAME_MAX;
     }
-    return host_listen_rpc(&c->host, &m->key, address, carrier, &m->carrier, NULL, error);
+    return host_listen_rpc(&c->seq.host, &m->key, address, carrier, &m->carrier, NULL, error);
 }
 
 void committee_close(struct committee *m)
@@ -211,7 +211,7 @@ void committee_close(struct committee *m)
 
 static const struct dsdn_state *state_of(const struct committee *m)
 {
-    return dsdn_engine_state(dsdn_follow_engine(m->c->follow));
+    return dsdn_engine_state(dsdn_follow_engine(m->c->seq.follow));
 }
 
 void committee_look(struct coordinator *c)
@@ -220,8 +220,8 @@ void committee_look(struct coordinator *c)
     if (!m) return;
     dsdn_seats_look(m->seats, clock_time());
     struct dsdn_seats_view here = dsdn_seats_view(m->seats);
-    memset(c->key.public_key, 0, 32);
-    if (here.members) memcpy(c->key.public_key, here.members->group_key, 32); /* in whose name it publishes */
+    memset(c->seq.key.public_key, 0, 32);
+    if (here.members) memcpy(c->seq.key.public_key, here.members->group_key, 32); /* in whose name it publishes */
 }
 
 const struct dsdn_sign_key *committee_member_key(const struct committee *m)
@@ -245,19 +245,19 @@ static void tell_lack(struct committee *m)
     uint64_t lacks = dsdn_applicant_lacks(m->applicant);
     char text[200], tokens[CLI_TOKENS_LEN], key[65];
     if (!lacks) {
-        dsdn_trouble_off(m->c->lines, &m->poor, "committee");
+        dsdn_trouble_off(m->c->seq.lines, &m->poor, "committee");
         return;
     }
     dsdn_hex_encode(m->key.public_key, 32, key);
     snprintf(text, sizeof text, "this coordinator cannot be selected for a committee: its account %s needs %s more tokens to register",
              key, cli_tokens_text(lacks, tokens));
-    if (!m->poor.on) dsdn_trouble_on(m->c->lines, &m->poor, "committee", text, "transfer the tokens to that account");
+    if (!m->poor.on) dsdn_trouble_on(m->c->seq.lines, &m->poor, "committee", text, "transfer the tokens to that account");
 }
 
 struct dsdn_view committee_word(struct committee *m, uint64_t height)
 {
     struct dsdn_view blob = {NULL, 0};
-    if (m && m->c->host.has_state && !m->failed)
+    if (m && m->c->seq.host.has_state && !m->failed)
         m->failed =
             dsdn_applicant_word(m->applicant, state_of(m), height, clock_time(), &blob, &m->failure);
     if (m) tell_lack(m);
@@ -317,11 +317,11 @@ static int take_signature(struct committee *m, const struct dsdn_lead_end *end, 
     dsdn_hex_encode(batch.hash, 32, hash);
     m->signatures++;
     m->sign_ms = end->ms;
-    dsdn_line(m->c->lines, DSDN_DEBUG, "committee", "signed %llu %.16s origin %llu: %zu bytes, in %llu ms%s",
+    dsdn_line(m->c->seq.lines, DSDN_DEBUG, "committee", "signed %llu %.16s origin %llu: %zu bytes, in %llu ms%s",
               (unsigned long long)batch.header.sequence, hash, (unsigned long long)batch.header.origin.height,
               batch.len, (unsigned long long)end->ms, end->attempts > 1 ? ", after retries" : "");
-    rc = dsdn_publisher_signed(m->c->publisher, &batch, error);
-    if (!rc) publish_promises(m->c);
+    rc = dsdn_publisher_signed(m->c->seq.publisher, &batch, error);
+    if (!rc) publish_promises(&m->c->seq);
     return rc;
 }
 
@@ -332,7 +332,7 @@ static int sign_on(struct committee *m, uint64_t now, struct dsdn_error *error)
     struct dsdn_lead_end end;
     uint32_t receipts = 0;
     int rc =
-        dsdn_seats_work(m->seats, dsdn_publisher_proposal(m->c->publisher), clock_time(), now, error);
+        dsdn_seats_work(m->seats, dsdn_publisher_proposal(m->c->seq.publisher), clock_time(), now, error);
     while (!rc && dsdn_lead_next(lead, clock_ticks(), &out)) {
         if (dsdn_equal32(out.key, m->key.public_key))
             rc = ask_self(m, &out, error);
@@ -345,7 +345,7 @@ static int sign_on(struct committee *m, uint64_t now, struct dsdn_error *error)
             continue;
         }
         m->failures++;
-        dsdn_line(m->c->lines, DSDN_DEBUG, "committee", "batch %llu was not signed in this turn: %s",
+        dsdn_line(m->c->seq.lines, DSDN_DEBUG, "committee", "batch %llu was not signed in this turn: %s",
                   (unsigned long long)end.work.sequence, end.why.message);
     }
     m->receipts += receipts;

@@ -14,7 +14,7 @@ _Static_assert(FORWARD_RECIPIENTS >= 2 * DSDN_FROST_MEMBERS_MAX, "the present an
 
 static struct forward_source source_of(const struct committee *m)
 {
-    return (struct forward_source){m->c->pool, dsdn_engine_state(dsdn_follow_engine(m->c->follow))};
+    return (struct forward_source){m->c->seq.pool, dsdn_engine_state(dsdn_follow_engine(m->c->seq.follow))};
 }
 
 /* ---- sending ---- */
@@ -38,11 +38,11 @@ static void repeat(struct committee *m, uint64_t now)
     struct dsdn_pool_stats pool;
     struct dsdn_pool_filled filled;
     dsdn_pool_stats(from.pool, &pool);
-    if (!m->c->host.has_state) return; /* by an old state, the pool would drop good transactions */
+    if (!m->c->seq.host.has_state) return; /* by an old state, the pool would drop good transactions */
     if (!pool.waiting || now - m->repeat_ms < REPEAT_MS) return;
     m->repeat_ms = now;
     dsdn_batch_builder_reset(m->builder);
-    int rc = dsdn_pool_fill(from.pool, dsdn_follow_engine(m->c->follow), dsdn_head(from.state)->time_ms,
+    int rc = dsdn_pool_fill(from.pool, dsdn_follow_engine(m->c->seq.follow), dsdn_head(from.state)->time_ms,
                             FORWARD_MESSAGE_BYTES, UINT32_MAX, m->builder, &filled, NULL);
     if (!rc && filled.bundles) forwarder_repeat(&m->forwarder, from);
 }
@@ -66,7 +66,7 @@ static void tell_members(struct committee *m, const struct dsdn_members *to, con
     uint32_t self = m->lacks_share ? DSDN_NO_MEMBER : dsdn_members_by_key(to, m->key.public_key);
     uint8_t beat_head[DSDN_MEMBER_HEAD_LEN], head[DSDN_MEMBER_HEAD_LEN];
     struct dsdn_member_message say = {.kind = DSDN_MEMBER_BUNDLES, .about = {.epoch = to->epoch}};
-    memcpy(say.genesis, m->c->genesis.hash, 32);
+    memcpy(say.genesis, m->c->seq.genesis.hash, 32);
     m->message.len = 0;
     if (self != DSDN_NO_MEMBER)
         say.from = say.about.leader = to->list[self].id;
@@ -79,7 +79,7 @@ static void tell_members(struct committee *m, const struct dsdn_members *to, con
         if (dsdn_equal32(key, m->key.public_key) || dsdn_members_by_key(told, key) != DSDN_NO_MEMBER)
             continue;
         m->message.len = empty_len;
-        bool has_bundles = m->c->host.has_state &&
+        bool has_bundles = m->c->seq.host.has_state &&
                            forwarder_next(&m->forwarder, source_of(m), key, next_tag(m), now, &m->message);
         if (!has_bundles && !beats) continue;
         if (has_bundles) sign_message(m, say, head);
@@ -100,7 +100,7 @@ void committee_tell(struct committee *m, uint64_t now)
     bool has_committee = dsdn_members_of(s, epoch, &present);
     /* A member that is not ready may miss its turns for longer than the pool keeps a transaction. */
     bool publishes =
-        !m->c->host.health.code && dsdn_members_by_key(&present, m->key.public_key) != DSDN_NO_MEMBER;
+        !m->c->seq.host.health.code && dsdn_members_by_key(&present, m->key.public_key) != DSDN_NO_MEMBER;
     if (has_committee && !publishes) repeat(m, now);
     peers_ask(m, now);
     bool beats = now - m->beat_ms >= BEAT_MS;

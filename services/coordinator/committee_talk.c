@@ -12,7 +12,7 @@ enum {
 
 static const struct dsdn_state *state_of(const struct committee *m)
 {
-    return dsdn_engine_state(dsdn_follow_engine(m->c->follow));
+    return dsdn_engine_state(dsdn_follow_engine(m->c->seq.follow));
 }
 
 /* ---- who is where ---- */
@@ -87,7 +87,7 @@ void committee_name(struct committee *m, uint64_t now)
         h->fails = fails;
         if (fails == h->told || now - h->since_ms < HEARD_MS) continue;
         h->told = fails;
-        dsdn_line(m->c->lines, fails ? DSDN_WARN : DSDN_INFO, "committee", "member %u %s", member->id,
+        dsdn_line(m->c->seq.lines, fails ? DSDN_WARN : DSDN_INFO, "committee", "member %u %s", member->id,
                   fails ? "does not sign: it is down, slow or faulty. The other members sign without it" : "signs again");
     }
 }

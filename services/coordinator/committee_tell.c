@@ -8,7 +8,7 @@
 
 static const struct dsdn_state *state_of(const struct committee *m)
 {
-    return dsdn_engine_state(dsdn_follow_engine(m->c->follow));
+    return dsdn_engine_state(dsdn_follow_engine(m->c->seq.follow));
 }
 
 /* The committee that is the authority; false: it is one key. */
@@ -20,7 +20,7 @@ static bool authority(const struct committee *m, struct dsdn_members *members)
 /* Do members take bundles of this coordinator? */
 static bool takes_part(const struct committee *m)
 {
-    const uint8_t *first = m->c->genesis.event.coordinator;
+    const uint8_t *first = m->c->seq.genesis.event.coordinator;
     return (first && dsdn_equal32(first, m->key.public_key)) ||
            dsdn_members_take_part(state_of(m), m->key.public_key);
 }
@@ -124,7 +124,7 @@ void committee_serve(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
     const struct committee *m = coordinator_members(c);
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     uint64_t log_ms = dsdn_head(s)->time_ms, now_ms = clock_time();
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 18, 0);

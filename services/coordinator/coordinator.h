@@ -2,84 +2,44 @@
 #ifndef DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 #define DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 
-#include "adapters/account.h"
-#include "adapters/submit.h"
 #include "roles/authority/authority.h"
-#include "services/sequencer/backfill.h"
 #include "services/coordinator/committee.h"
-#include "services/sequencer/days.h"
 #include "services/coordinator/drills.h"
 #include "services/coordinator/faucet.h"
-#include "services/sequencer/fees.h"
 #include "services/coordinator/fitness.h"
 #include "services/coordinator/handoff.h"
-#include "services/sequencer/intake.h"
 #include "services/coordinator/joining.h"
 #include "services/coordinator/markers.h"
-#include "services/sequencer/outage.h"
 #include "services/coordinator/peers.h"
 #include "services/coordinator/prober.h"
 #include "services/coordinator/recovery.h"
-#include "services/sequencer/rival.h"
-#include "services/sequencer/serve.h"
 #include "services/coordinator/service.h"
 #include "services/coordinator/validating.h"
-#include "services/host/host.h"
-#include "sinks/publish/publisher.h"
+#include "services/sequencer/sequencer.h"
 
 struct coordinator {
-    struct host host;
-    const struct coordinator_options *options;
-    const struct dsdn_lines *lines; /* the host's, as are the next two */
-    struct dsdn_follow *follow;
-    struct dsdn_da *da;
-    struct dsdn_genesis genesis;    /* loaded before the log is opened */
-    struct dsdn_sign_key key;       /* the sequencer's; of a committee only the public half */
-    struct committee *committee;    /* NULL: this is not a member of a committee */
-    struct committee *courier;      /* of a former single sequencer: forwards transactions to the committee */
-    struct dsdn_submitter *submitter;
-    struct dsdn_pool *pool;
-    struct dsdn_signer_file *signer;
+    struct sequencer seq;
+    struct committee *committee; /* NULL: this is not a member of a committee */
+    struct committee *courier;   /* of a former single sequencer: forwards transactions to the committee */
     struct dsdn_authority *authority;
-    struct dsdn_publisher *publisher;
-    struct dsdn_publisher_once once;
-    struct dsdn_trouble posting, keeping;
-    struct intake file; /* --bundles */
-    struct serve serve;
-    struct api *api;        /* NULL without options->api */
-    char url[PEER_URL_CAP]; /* where clients reach it; "": unknown */
-    struct outage outage;
-    struct backfill backfill;
+    struct api *api;          /* NULL without options->api */
+    char url[PUBLIC_URL_CAP]; /* where clients reach it; "": unknown */
     struct recovery recovery;
     struct markers markers;
-    struct days days;
     struct drills drills;
-    struct rival rival;
-    struct handoff handoff;
     struct joining joining;
     struct prober prober;
     struct faucet faucet;
     struct receipt_server receipt_server;
     struct validating validating;
-    const struct dsdn_catalogue *catalogue;
-    struct ledger *ledger; /* NULL: the catalogue is the storage network's (ledger.h) */
-    struct dsdn_celestia_account account;
-    struct fees fees;
     struct fitness fitness;
-    uint64_t probe_ms;    /* when Celestia may be probed again (publish.c) */
-    bool probed_account;  /* since it was last seen with funds */
-    char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096];
-    uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
-    uint64_t self_dealing; /* suspected receipts since the start */
-    uint64_t first_head; /* Celestia's newest height at the start: what is above is newer than this process; 0: not known yet */
-    uint64_t first_head_ms; /* when it became known, by clock_ticks */
-    uint64_t saw_height; /* the highest height that was read since the start */
-    uint64_t pool_sound_ms; /* when the pool last had no failed sync */
-    uint64_t origin_lag; /* origin_lag_max in the state before the next height */
+    uint64_t self_dealing;         /* suspected receipts since the start */
     uint8_t receipt_signature[64]; /* of the receipt that was signed last */
     bool advised;                  /* tuning.h */
-    bool finished;                 /* options->once: everything is in the log */
+    struct handoff handoff;        /* last, because only this outlasts a reopening */
 };
+
+extern const struct sequencer_hooks coordinator_hooks;
 
 /* ---- open.c ---- */
 
@@ -87,31 +47,35 @@ struct coordinator {
 int coordinator_open(struct coordinator *c, struct dsdn_error *error);
 void coordinator_close(struct coordinator *c);
 
-/* ---- publish.c ---- */
+/* ---- intake_peers.c ---- */
 
-/* publish_saw is told of every height that was read. */
-void publish_saw(struct coordinator *c, const struct dsdn_da_height *height);
-/* publish_turn makes the batches that are due and submits them.  It is called in every phase: the publisher keeps its journals
- * in step with the log, and signs nothing while it is catching up. */
-int publish_turn(struct coordinator *c, struct dsdn_error *error);
-/* publish_promises gossips a promise for each batch that was signed here and is not applied yet. */
-void publish_promises(struct coordinator *c);
-/* Whether the publisher waits for heights or for certified batches that are applied again. */
-bool publish_lags(const struct coordinator *c);
-/* Whether everything that was accepted is in the log. */
-bool publish_done(const struct coordinator *c);
+/* intake_member takes bundles that another member of the committee took, and syncs them.  If one cannot be taken yet, its
+ * author's key is added to `deferred`, and the author's later bundles are left out.  False: all must be sent again. */
+bool intake_member(struct coordinator *c, struct dsdn_view bundles, struct dsdn_buffer *deferred);
 
-/* ---- health.c, metrics.c, status.c ---- */
+/* intake_from_peers makes the pool the end of the peers' routes, and has beacons signed while it takes bundles. */
+void intake_from_peers(struct coordinator *c, bool on);
 
-/* Whether its Celestia node refuses blobs, as far as the latest attempts show. */
-bool coordinator_is_refused(const struct coordinator *c);
-/* Its own Celestia node is down, while heights arrive from other sources. */
-bool coordinator_lacks_node(const struct coordinator *c);
-/* Adds the reasons why a transaction that is submitted now would not be published soon. */
-void coordinator_health(const struct coordinator *c, struct health *h);
-void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t);
-/* Writes one JSON object. */
-void coordinator_status(const struct coordinator *c, struct dsdn_text *t);
+/* ---- http.c ---- */
+
+int coordinator_listen(struct coordinator *c, struct dsdn_error *error);
+/* serve_refuse is service.refuse (services/host/host.h). */
+bool serve_refuse(struct dsdn_request *r);
+serve_handler serve_peers, serve_node_health, serve_delegator;
+
+/* routes.c: the basic routes, and with `api` those of api.h too. */
+const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mock);
+
+/* ---- report.c ---- */
+
+void coordinator_status(const void *self, struct dsdn_text *t);
+void coordinator_metrics(const void *self, struct dsdn_text *t);
+
+/* The key that this process holds: as a member its own, and not the group's. */
+static inline const struct dsdn_sign_key *coordinator_own_key(const struct coordinator *c)
+{
+    return c->committee ? committee_member_key(c->committee) : &c->seq.key;
+}
 
 /* Who speaks with the members of a committee here; NULL: nobody. */
 static inline struct committee *coordinator_members(const struct coordinator *c)

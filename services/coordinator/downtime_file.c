@@ -10,7 +10,7 @@ enum { WRITE_EVERY_MS = 300000, FILE_MAX = 64 << 20 };
 
 static const char *path_of(const struct coordinator *c, char path[PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX, "%s/downtime", c->options->host.data);
+    (void)snprintf(path, PATH_MAX, "%s/downtime", c->seq.options->host.data);
     return path;
 }
 
@@ -26,7 +26,7 @@ void downtime_file_read(struct coordinator *c)
         free(bytes);
     }
     if (rc && rc != DSDN_E_NOT_FOUND)
-        dsdn_line(c->lines, DSDN_WARN, "repair",
+        dsdn_line(c->seq.lines, DSDN_WARN, "repair",
                   "cannot read the file downtime, so the nodes' outages are counted anew: %s", error.message);
 }
 
@@ -40,7 +40,7 @@ void downtime_file_turn(struct coordinator *c)
     int rc = dsdn_downtime_save(l, &file, &error);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path_of(c, path), file.bytes, file.len, &error);
     dsdn_buffer_free(&file);
-    if (rc) dsdn_line(c->lines, DSDN_WARN, "repair", "cannot write the file downtime: %s", error.message);
+    if (rc) dsdn_line(c->seq.lines, DSDN_WARN, "repair", "cannot write the file downtime: %s", error.message);
     c->prober.downtime_written_ms = l->batch_ms;
     l->downtime_changed = rc != DSDN_OK;
 }

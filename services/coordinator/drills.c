@@ -46,26 +46,26 @@ static void write_down(struct coordinator *c, uint64_t sequence)
     for (size_t i = 0; i < DRILLS_KEPT; i++) dsdn_store64(bytes + 8 * i, batches[i]);
     path_of(c, path);
     if (dsdn_io_write_file(&dsdn_io_system, path, bytes, sizeof bytes, &why))
-        dsdn_line(c->lines, DSDN_WARN, "fallback", "after a restart, a failover test may be mistaken for an outage: %s", why.message);
+        dsdn_line(c->seq.lines, DSDN_WARN, "fallback", "after a restart, a failover test may be mistaken for an outage: %s", why.message);
 }
 
 static struct dsdn_drill_facts facts_of(const struct coordinator *c)
 {
-    const struct dsdn_monitor *m = &c->outage.rules.monitor;
+    const struct dsdn_monitor *m = &c->seq.outage.rules.monitor;
     struct dsdn_publisher_status publisher;
     struct dsdn_pool_stats pool;
     struct dsdn_follow_status log;
     uint64_t now = clock_ticks();
-    dsdn_publisher_status(c->publisher, &publisher);
-    dsdn_pool_stats(c->pool, &pool);
-    dsdn_follow_status(c->follow, &log);
+    dsdn_publisher_status(c->seq.publisher, &publisher);
+    dsdn_pool_stats(c->seq.pool, &pool);
+    dsdn_follow_status(c->seq.follow, &log);
     bool healthy = m->status == DSDN_PRIMARY_HEALTHY && log.next == log.included;
     return (struct dsdn_drill_facts){
         .now_ms = now,
         .quiet = healthy && !pool.waiting && publisher.flight == 1 && !publisher.posting &&
-                 c->outage.rules.posting == 0,
-        .layer = fallback_works(&c->host.follower.fallback, true) || fallback_works(&c->host.follower.fallback, false),
-        .silent = c->host.reading.on || now - c->host.health.head_ms >= m->options.fallback_ms,
+                 c->seq.outage.rules.posting == 0,
+        .layer = fallback_works(&c->seq.host.follower.fallback, true) || fallback_works(&c->seq.host.follower.fallback, false),
+        .silent = c->seq.host.reading.on || now - c->seq.host.health.head_ms >= m->options.fallback_ms,
         .next = log.next,
         .included = log.included,
         .over = healthy};
@@ -75,14 +75,14 @@ static struct dsdn_drill_facts facts_of(const struct coordinator *c)
 static void write_down_further(struct coordinator *c)
 {
     struct dsdn_publisher_status publisher;
-    dsdn_publisher_status(c->publisher, &publisher);
+    dsdn_publisher_status(c->seq.publisher, &publisher);
     while (c->drills.batches[0] + 1 < publisher.next) write_down(c, c->drills.batches[0] + 1);
 }
 
 void drills_turn(struct coordinator *c)
 {
     struct dsdn_drill *d = &c->drills.rules;
-    struct dsdn_monitor *m = &c->outage.rules.monitor;
+    struct dsdn_monitor *m = &c->seq.outage.rules.monitor;
     struct dsdn_drill_facts facts = facts_of(c);
     bool changed = dsdn_drill_look(d, &facts);
     if (changed && d->phase == DSDN_DRILL_CERTIFIES) write_down(c, d->sequence);
@@ -93,10 +93,10 @@ void drills_turn(struct coordinator *c)
     if (d->phase != DSDN_DRILL_RESTS) return;
     c->drills.ended_time_ms = clock_time();
     if (d->told.trouble)
-        dsdn_line(c->lines, DSDN_WARN, "fallback",
+        dsdn_line(c->seq.lines, DSDN_WARN, "fallback",
                   "a failover test failed: %s. To do: check which members respond (GET /status)", d->told.trouble);
     else
-        dsdn_line(c->lines, DSDN_INFO, "fallback",
+        dsdn_line(c->seq.lines, DSDN_INFO, "fallback",
                   "a failover test succeeded: batch %llu was certified in %llu ms, and was on Celestia after %llu ms",
                   (unsigned long long)d->told.sequence, (unsigned long long)d->told.certified_ms,
                   (unsigned long long)d->told.total_ms);
@@ -115,9 +115,9 @@ void drills_saw(struct coordinator *c, const struct dsdn_da_height *height)
         if (!blob->bytes || blob->len < 4 || memcmp(blob->bytes, "DSDC", 4) != 0 ||
             dsdn_certified_decode(blob->bytes, blob->len, &certificate, &batch, NULL) ||
             batch.header.sequence != d->sequence ||
-            !dsdn_equal32(batch.header.publisher, c->key.public_key) || dsdn_genuine_batch(&batch, NULL) ||
-            !dsdn_genuine_certificate(c->follow, &certificate, &batch) ||
-            dsdn_store_read(dsdn_follow_store(c->follow), d->sequence, &buffer, &record, NULL))
+            !dsdn_equal32(batch.header.publisher, c->seq.key.public_key) || dsdn_genuine_batch(&batch, NULL) ||
+            !dsdn_genuine_certificate(c->seq.follow, &certificate, &batch) ||
+            dsdn_store_read(dsdn_follow_store(c->seq.follow), d->sequence, &buffer, &record, NULL))
             continue;
         dsdn_drill_saw(&c->drills.rules,
                        record.len == batch.len && memcmp(record.batch, batch.bytes, batch.len) == 0);

@@ -31,7 +31,7 @@ enum {
 
 int faucet_open(struct coordinator *c, struct dsdn_error *error)
 {
-    const struct coordinator_options *o = c->options;
+    const struct coordinator_options *o = c->seq.options;
     struct faucet *f = &c->faucet;
     if (!o->faucet_key) return DSDN_OK;
     if (!o->listen) return dsdn_fail(error, DSDN_E_USAGE, "--faucet-key needs --listen");
@@ -46,13 +46,13 @@ int faucet_open(struct coordinator *c, struct dsdn_error *error)
 
 static struct payer payer_of(const struct coordinator *c)
 {
-    return (struct payer){.follower = &c->host.follower, .key = &c->faucet.key};
+    return (struct payer){.follower = &c->seq.host.follower, .key = &c->faucet.key};
 }
 
 /* The most that one transaction costs the faucet, apart from the tokens that it gives away. */
 static uint64_t fees_max(const struct coordinator *c)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     const struct payer payer = payer_of(c);
     uint64_t rows = dsdn_row_price(s, ROWS_MAX);
     return payer_fee(&payer, payer_event_gas(dsdn_EVENT_faucet_dispensed, PAYLOAD_MAX)) + dsdn_whole(DSDN_SETTING(s, transfer_fee)) + rows;
@@ -60,13 +60,13 @@ static uint64_t fees_max(const struct coordinator *c)
 
 static uint64_t balance_of(const struct coordinator *c)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     return dsdn_chain_spendable(s, c->faucet.key.public_key, dsdn_head(s)->time_ms);
 }
 
 static bool is_open(const struct coordinator *c)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     uint32_t row = dsdn_faucet_find(s, c->faucet.key.public_key);
     return row != DSDN_NO_ROW && dsdn_faucet_at(s, row)->limit == c->faucet.limit &&
            dsdn_faucet_at(s, row)->cooldown_ms == c->faucet.cooldown_ms;
@@ -102,7 +102,7 @@ static void add_pending(struct dsdn_view bytes, const uint8_t *address, uint64_t
 /* address may be NULL. */
 static struct pending find_pending(const struct coordinator *c, const uint8_t *address)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     const uint8_t *key = c->faucet.key.public_key;
     const struct dsdn_nonces used = dsdn_nonces_of(s, key);
     uint64_t fees = fees_max(c);
@@ -111,7 +111,7 @@ static struct pending find_pending(const struct coordinator *c, const uint8_t *a
         struct dsdn_view bundle;
         if (dsdn_nonce_is_spent(used, nonce)) continue;
         /* At time 0 nothing has expired: the time of a batch can be behind the clock. */
-        if (dsdn_pool_find(c->pool, key, nonce, 0, &bundle))
+        if (dsdn_pool_find(c->seq.pool, key, nonce, 0, &bundle))
             add_pending(bundle, address, fees, &p);
         else if (nonce > used.highest && !p.nonce)
             p.nonce = nonce;
@@ -131,9 +131,9 @@ static int submit(struct coordinator *c, uint32_t event, const void *fields, uin
                                : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (!rc) rc = dsdn_batch_builder_begin(plain, DSDN_BUNDLE_POOL, payer.key->public_key, nonce, 0, error);
     if (!rc) rc = dsdn_batch_builder_event(plain, desc->type, 1, payload, len, error);
-    if (!rc) rc = dsdn_transaction_sign(plain, c->genesis.hash, payer.key, &bundle, error);
+    if (!rc) rc = dsdn_transaction_sign(plain, c->seq.genesis.hash, payer.key, &bundle, error);
     if (!rc) rc = payer_offer(&payer, offering, &bundle, error);
-    if (!rc) rc = intake_own(c, bundle, id, error);
+    if (!rc) rc = intake_own(&c->seq, bundle, id, error);
     dsdn_batch_builder_free(plain);
     dsdn_batch_builder_free(offering);
     return rc;
@@ -143,7 +143,7 @@ static int submit(struct coordinator *c, uint32_t event, const void *fields, uin
 
 static void warn_once(struct coordinator *c, const char *why)
 {
-    if (!c->faucet.warned) dsdn_line(c->lines, DSDN_WARN, "faucet", "cannot open the faucet: %s", why);
+    if (!c->faucet.warned) dsdn_line(c->seq.lines, DSDN_WARN, "faucet", "cannot open the faucet: %s", why);
     c->faucet.warned = true;
 }
 
@@ -153,19 +153,19 @@ void faucet_turn(struct coordinator *c)
     struct dsdn_error error = DSDN_ERROR_INIT;
     char text[CLI_TOKENS_LEN];
     uint8_t id[32];
-    if (!f->enabled || clock_ticks() < f->look_ms || is_open(c) || !serve_takes_bundles(c)) return;
+    if (!f->enabled || clock_ticks() < f->look_ms || is_open(c) || !serve_takes_bundles(&c->seq)) return;
     const struct pending pending = find_pending(c, NULL);
     const struct dsdn_ev_faucet_opened e = {.limit = {0, f->limit}, .cooldown_ms = f->cooldown_ms};
     f->look_ms = clock_ticks() + PAUSE_MIN_MS;
     if (pending.cnt) return;
-    if (dsdn_protocol_require_full(dsdn_head(host_state(&c->host))->version, &error)) {
+    if (dsdn_protocol_require_full(dsdn_head(host_state(&c->seq.host))->version, &error)) {
         warn_once(c, error.message);
     } else if (balance_of(c) <= fees_max(c)) {
         warn_once(c, "the account of --faucet-key has no tokens to spend");
     } else if (submit(c, dsdn_EVENT_faucet_opened, &e, pending.nonce, id, &error)) {
         warn_once(c, error.message);
     } else {
-        dsdn_line(c->lines, DSDN_INFO, "faucet", "opening the faucet: at most %s tokens for an address every %llu seconds",
+        dsdn_line(c->seq.lines, DSDN_INFO, "faucet", "opening the faucet: at most %s tokens for an address every %llu seconds",
                   cli_tokens_text(f->limit, text), (unsigned long long)(f->cooldown_ms / 1000));
         /* If another program keeps changing the terms, the two do not spend the balance on it. */
         f->look_ms = clock_ticks() + f->pause_ms;
@@ -214,10 +214,10 @@ static bool can_pay(const struct coordinator *c, struct exchange *x, uint64_t *n
     if (dsdn_equal32(address, f->key.public_key)) return refuse(x, 400, "PARAMETER", "that is the faucet's own address");
     if (!dsdn_key_valid(address)) return refuse(x, 400, "PARAMETER", "the address is not a public key, so nobody could spend the tokens");
     if (amount > f->limit) return refuse(x, 400, "EXCEEDS_LIMIT", "the faucet pays at most %s tokens", cli_tokens_text(f->limit, text));
-    if (c->host.phase != HOST_LIVE || !serve_takes_bundles(c))
+    if (c->seq.host.phase != HOST_LIVE || !serve_takes_bundles(&c->seq))
         return refuse(x, 503, "FAUCET_BUSY", "this coordinator cannot publish a payment now");
 
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (dsdn_protocol_require_full(dsdn_head(s)->version, &why)) return refuse(x, 422, "TYPE_DISABLED", "%s", why.message);
     const struct pending pending = find_pending(c, address);
@@ -239,7 +239,7 @@ static bool can_pay(const struct coordinator *c, struct exchange *x, uint64_t *n
 static void challenge_of(const struct coordinator *c, const uint8_t address[32], uint64_t time_ms, uint8_t challenge[32])
 {
     uint8_t bytes[112];
-    memcpy(bytes, c->genesis.hash, 32);
+    memcpy(bytes, c->seq.genesis.hash, 32);
     memcpy(bytes + 32, c->faucet.key.public_key, 32);
     memcpy(bytes + 64, address, 32);
     dsdn_store64(bytes + 96, c->faucet.cooldown_ms);
@@ -249,7 +249,7 @@ static void challenge_of(const struct coordinator *c, const uint8_t address[32],
 
 static bool has_proof(const struct coordinator *c, struct exchange *x)
 {
-    uint64_t now_ms = dsdn_head(host_state(&c->host))->time_ms, time_ms = x->request.time_ms;
+    uint64_t now_ms = dsdn_head(host_state(&c->seq.host))->time_ms, time_ms = x->request.time_ms;
     uint8_t challenge[32];
     if (!x->request.has_proof)
         return refuse(x, 403, "PROOF_INVALID", "`time` and `work` are needed; a GET of this path returns a challenge");
@@ -278,7 +278,7 @@ static struct dsdn_text *begin_answer(const struct coordinator *c, struct exchan
 {
     struct dsdn_text *t = begin_json(x);
     x->status = status;
-    dsdn_text_member_hex(t, "genesis", c->genesis.hash, 32);
+    dsdn_text_member_hex(t, "genesis", c->seq.genesis.hash, 32);
     dsdn_text_member_hex(t, "faucet", c->faucet.key.public_key, 32);
     dsdn_text_member_decimal(t, "amount", x->request.units);
     dsdn_text_member_decimal(t, "cooldown_ms", c->faucet.cooldown_ms);
@@ -290,7 +290,7 @@ static void give_challenge(const struct coordinator *c, struct exchange *x)
     uint8_t challenge[32];
     uint64_t nonce;
     if (!can_pay(c, x, &nonce)) return;
-    uint64_t time_ms = dsdn_head(host_state(&c->host))->time_ms;
+    uint64_t time_ms = dsdn_head(host_state(&c->seq.host))->time_ms;
     challenge_of(c, x->request.address, time_ms, challenge);
     struct dsdn_text *t = begin_answer(c, x, 200);
     dsdn_text_member_decimal(t, "time", time_ms);
@@ -375,10 +375,10 @@ static void answer_peer(void *self, const struct faucet_request *request, struct
 int faucet_serve_peers(struct coordinator *c, struct dsdn_error *error)
 {
     c->faucet.server = (struct faucet_server){answer_peer, c};
-    return c->faucet.enabled && c->host.p2p ? swarm_add(c->host.p2p->swarm, &faucet_server_protocol, &c->faucet.server, error) : DSDN_OK;
+    return c->faucet.enabled && c->seq.host.p2p ? swarm_add(c->seq.host.p2p->swarm, &faucet_server_protocol, &c->faucet.server, error) : DSDN_OK;
 }
 
 void faucet_leave_peers(struct coordinator *c)
 {
-    if (c->faucet.enabled && c->host.p2p) swarm_remove(c->host.p2p->swarm, &faucet_server_protocol);
+    if (c->faucet.enabled && c->seq.host.p2p) swarm_remove(c->seq.host.p2p->swarm, &faucet_server_protocol);
 }

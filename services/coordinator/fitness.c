@@ -1,113 +1,33 @@
 #include "services/coordinator/fitness.h"
 
-#include "adapters/avail.h"
 #include "adapters/fallback/layer.h"
 #include "log/json_value.h"
 #include "services/coordinator/committee_private.h"
-#include "services/ledger/ledger.h"
-#include "services/host/p2p/history.h"
-
-#include <sys/statvfs.h>
 
 enum {
-    LOOK_MS = 250,
     PING_MS = 5000,
     SILENT_MS = 3 * PING_MS,
     BACKLOG_TURN_MS = 60000,
-    UNSTORED_MAX = 16, /* heights by which the store may lag behind the reader */
     RECORD_MAX = 4096,
-    FULL_BYTES = 16 << 20 /* with less, the next few batches can end the process */
 };
 
 static const uint8_t *own_key(const struct coordinator *c)
 {
     const struct committee *m = coordinator_members(c);
-    return (m ? &m->key : &c->key)->public_key;
+    return (m ? &m->key : &c->seq.key)->public_key;
 }
 
 /* ---- this host ---- */
 
-static bool posts_to_celestia(const struct coordinator *c)
-{
-    return c->host.follower.options.url && !dsdn_avail_genesis(&c->genesis);
-}
-
-static void watch_account(struct coordinator *c, uint64_t now_ms)
-{
-    const struct follower_options *o = &c->host.follower.options;
-    const struct dsdn_primary_options node = {
-        .url = o->url, .token_file = o->token_file, .without_token = o->without_token};
-    const struct dsdn_spending *spending = &c->account.spending;
-    const uint64_t read_ms = spending->read_ms;
-    if (posts_to_celestia(c)) dsdn_celestia_account_turn(&c->account, &node, now_ms);
-    if (spending->read_ms != read_ms)
-        fees_note(&c->fees, spending->balance_utia, backfill_total_spent(c).gas);
-}
-
-static void note_account(const struct coordinator *c, uint64_t now_ms, struct abilities *a)
-{
-    const struct dsdn_spending *spending = &c->account.spending;
-    a->has_account = posts_to_celestia(c);
-    if (!dsdn_spending_known(spending, now_ms)) return;
-    a->balance_utia = spending->balance_utia;
-    a->daily_utia = dsdn_spending_daily(spending);
-    a->runway_s = dsdn_spending_runway_s(spending);
-}
-
-static void note_disk(struct coordinator *c, uint64_t now_ms, struct abilities *a)
-{
-    struct statvfs disk;
-    if (statvfs(c->options->host.data, &disk) != 0 || !disk.f_blocks) return;
-    bool lacks_inodes = disk.f_files && !disk.f_favail;
-    a->disk_free_bytes = lacks_inodes ? 0 : (uint64_t)disk.f_bavail * disk.f_frsize;
-    a->disk_runway_s = disk_trend_runway_s(&c->fitness.disk, a->disk_free_bytes, now_ms);
-}
-
-static void note_history(const struct coordinator *c, struct abilities *a)
-{
-    const struct p2p *keeper = c->ledger ? c->host.follower.keeper : c->host.p2p;
-    if (!keeper || dsdn_avail_genesis(&c->genesis)) return; /* it keeps no proofs */
-    const struct history_status history = history_status(keeper);
-    a->can[DSDN_SERVES_HISTORY] = history.whole ? DSDN_PRESENT : DSDN_ABSENT;
-    a->heights_held = history.held;
-    a->heights = history.total;
-}
-
 /* /ready gives only one reason, which can hide others, so each part is asked. */
-static void note_faults(const struct coordinator *c, struct abilities *a)
+static void note_faults(struct coordinator *c)
 {
-    const struct host *h = &c->host;
     const struct companion *v = c->validating.validator;
-    bool in_fallback = h->phase == HOST_LIVE && h->log.included < h->log.next;
     struct health validator = {.code = NULL};
-    abilities_limit(a, h->has_state ? h->health.code : "CATCHING_UP", in_fallback);
-    if (!h->has_state) return;
     if (v) v->service.health(v->self, &validator, false);
-    abilities_limit(a, validator.code, in_fallback);
-    if (c->committee && !dsdn_seats_can_sign(c->committee->seats)) a->can[DSDN_SIGNS_BATCHES] = DSDN_ABSENT;
-    if (coordinator_is_refused(c) || coordinator_lacks_node(c)) a->can[DSDN_POSTS] = DSDN_ABSENT;
-}
-
-static void look_at_self(struct coordinator *c, uint64_t now_ms)
-{
-    struct abilities *a = &c->fitness.own;
-    uint64_t missing_before = a->heights - a->heights_held;
-    *a = abilities_of_roles(true, c->validating.validator != NULL);
-    note_account(c, now_ms, a);
-    note_history(c, a);
-    bool fills_history = a->heights - a->heights_held + UNSTORED_MAX < missing_before;
-    if (fills_history) c->fitness.disk = (struct disk_trend){.cnt = 0}; /* that growth does not last */
-    note_disk(c, now_ms, a);
-    note_faults(c, a);
-    if (a->can[DSDN_POSTS] != DSDN_PRESENT) c->fitness.unable_ms = now_ms;
-    c->fitness.is_disk_full = a->disk_free_bytes < FULL_BYTES;
-}
-
-void fitness_health(const struct fitness *f, struct health *h)
-{
-    if (f->is_disk_full)
-        health_because(h, "DISK_FULL", "make room now; the program stops when a write fails",
-                       "the disk of --data has less than %d MiB free", FULL_BYTES >> 20);
+    condition_limit(&c->seq, validator.code);
+    if (c->committee && !dsdn_seats_can_sign(c->committee->seats))
+        c->seq.condition.own.can[DSDN_SIGNS_BATCHES] = DSDN_ABSENT;
 }
 
 /* ---- the others ---- */
@@ -125,7 +45,7 @@ static void ping_others(struct coordinator *c)
     struct fitness *f = &c->fitness;
     const struct fitness before = *f;
     const uint8_t *keys[DSDN_HOSTS_MAX];
-    uint32_t cnt = dsdn_hosts(host_state(&c->host), keys);
+    uint32_t cnt = dsdn_hosts(host_state(&c->seq.host), keys);
     f->other_cnt = 0;
     for (uint32_t i = 0; i < cnt; i++) {
         if (dsdn_equal32(keys[i], own_key(c))) continue;
@@ -154,7 +74,8 @@ void fitness_heard(struct fitness *f, const uint8_t key[32], struct dsdn_view re
 const struct abilities *fitness_of(const struct coordinator *c, const uint8_t key[32])
 {
     const struct fitness *f = &c->fitness;
-    if (dsdn_equal32(key, own_key(c))) return f->own.can[DSDN_ANSWERS] == DSDN_PRESENT ? &f->own : NULL;
+    const struct abilities *own = &c->seq.condition.own;
+    if (dsdn_equal32(key, own_key(c))) return own->can[DSDN_ANSWERS] == DSDN_PRESENT ? own : NULL;
     uint32_t place = place_of(f, key);
     uint64_t heard_ms = place < f->other_cnt ? f->others[place].heard_ms : 0;
     return heard_ms && clock_ticks() - heard_ms < SILENT_MS ? &f->others[place].able : NULL;
@@ -171,10 +92,10 @@ static enum dsdn_presence link_to_member(const struct coordinator *c, const uint
 /* With --fallback, a coordinator is in touch with the quorum set. */
 static enum dsdn_presence link_to_validator(const struct coordinator *c, const uint8_t key[32])
 {
-    const struct dsdn_da *quorum = c->host.follower.router.layers[DSDN_DA_QUORUM];
+    const struct dsdn_da *quorum = c->seq.host.follower.router.layers[DSDN_DA_QUORUM];
     if (!quorum) return DSDN_UNCHECKED;
     if (dsdn_fallback_is_up(quorum, key)) return DSDN_PRESENT;
-    return dsdn_host_has_duty(host_state(&c->host), key, DSDN_CERTIFIES) ? DSDN_ABSENT : DSDN_UNCHECKED;
+    return dsdn_host_has_duty(host_state(&c->seq.host), key, DSDN_CERTIFIES) ? DSDN_ABSENT : DSDN_UNCHECKED;
 }
 
 /* Separate validators give no record, and are judged by the link to them. */
@@ -194,7 +115,7 @@ static enum dsdn_presence can(const void *self, const uint8_t key[32], enum dsdn
 
 struct dsdn_observer fitness_observer(const struct coordinator *c)
 {
-    return (struct dsdn_observer){can, c, c->genesis.event.chain_profile == DSDN_PROFILE_DEVNET};
+    return (struct dsdn_observer){can, c, c->seq.genesis.event.chain_profile == DSDN_PROFILE_DEVNET};
 }
 
 /* ---- turns ---- */
@@ -232,21 +153,18 @@ static void route_around_refusals(struct coordinator *c)
         has_publisher |= publishes;
         c->fitness.others_post |= publishes && !dsdn_equal32(key, own_key(c));
     }
-    c->fitness.skips_turn = has_publisher && (coordinator_is_refused(c) || coordinator_lacks_node(c));
+    c->fitness.skips_turn = has_publisher && (sequencer_is_refused(&c->seq) || sequencer_lacks_node(&c->seq));
     for (uint32_t i = 0; has_publisher && i < members->cnt; i++)
         if (says_it_cannot_post(c, members->list[i].key))
             dsdn_seats_stop_waiting(c->committee->seats, members->list[i].key);
 }
 
-void fitness_turn(struct coordinator *c)
+void fitness_turn(struct coordinator *c, uint64_t now_ms)
 {
     struct fitness *f = &c->fitness;
-    uint64_t now_ms = clock_ticks();
-    watch_account(c, now_ms);
-    if (now_ms < f->look_ms) return;
-    f->look_ms = now_ms + LOOK_MS;
-    look_at_self(c, now_ms);
-    if (!c->committee || !c->host.has_state) return;
+    if (c->seq.host.has_state) note_faults(c);
+    if (c->seq.condition.own.can[DSDN_POSTS] != DSDN_PRESENT) f->unable_ms = now_ms;
+    if (!c->committee || !c->seq.host.has_state) return;
     route_around_refusals(c);
     if (now_ms < f->ping_ms || !committee_forwards(c->committee)) return;
     f->ping_ms = now_ms + PING_MS;

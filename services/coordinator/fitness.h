@@ -1,35 +1,30 @@
-/* fitness.h: what this host can do, and what the other hosts say they can (views/abilities.h).
+/* fitness.h: what the other hosts say they can do (views/abilities.h).
  *
  * Hosts ping each other (peers.h), and the response carries the record.  It is not signed, and decides
  * nothing that safety depends on: only the margins, who posts a batch, and when fallback begins. */
 #ifndef DSDN_SERVICES_COORDINATOR_FITNESS_H
 #define DSDN_SERVICES_COORDINATOR_FITNESS_H
 
-#include "services/host/disk_trend.h"
 #include "views/abilities.h"
 
 struct coordinator;
-struct health;
 
 /* Zeroed at first. */
 struct fitness {
-    struct abilities own; /* valid once it has DSDN_ANSWERS */
-    struct disk_trend disk;
     struct other_host {
         uint8_t key[32];
         uint64_t heard_ms; /* 0: never */
         struct abilities able;
     } others[DSDN_HOSTS_MAX];
     uint32_t other_cnt;
-    uint64_t look_ms, ping_ms; /* when each is due */
-    bool is_disk_full;
+    uint64_t ping_ms;   /* when the next ping is due */
     uint64_t unable_ms; /* when this host last could not post */
     bool others_post;   /* another member can */
     bool skips_turn;    /* it cannot post, and another member can */
 };
 
-void fitness_turn(struct coordinator *c);
-void fitness_health(const struct fitness *f, struct health *h);
+/* Follows each look of the sequencer at this host (services/sequencer/condition.h). */
+void fitness_turn(struct coordinator *c, uint64_t now_ms);
 
 /* Members take turns to post the batches of an outage, and the next in line stands in for one that cannot.
  * True: it is for this one. */

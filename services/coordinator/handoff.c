@@ -48,7 +48,7 @@ static int load_key(const struct coordinator *c, const uint8_t public_key[32], s
                     struct dsdn_error *error)
 {
     char path[PATH_MAX];
-    handoff_key_path(c->options->host.data, public_key, path);
+    handoff_key_path(c->seq.options->host.data, public_key, path);
     int rc = dsdn_key_file_load(path, key, error);
     if (rc || dsdn_equal32(key->public_key, public_key)) return rc;
     return dsdn_fail(error, DSDN_E_USAGE, "%.300s holds another key than its name says", path);
@@ -58,7 +58,7 @@ static bool holds(const struct coordinator *c, const uint8_t public_key[32])
 {
     struct dsdn_sign_key key;
     if (dsdn_zero32(public_key)) return false;
-    if (dsdn_equal32(public_key, c->key.public_key) || dsdn_equal32(public_key, c->handoff.configured))
+    if (dsdn_equal32(public_key, c->seq.key.public_key) || dsdn_equal32(public_key, c->handoff.configured))
         return true;
     bool loaded = !load_key(c, public_key, &key, NULL);
     dsdn_sign_wipe(&key);
@@ -69,12 +69,12 @@ int handoff_open(struct coordinator *c, struct dsdn_error *error)
 {
     struct handoff *h = &c->handoff;
     char hex[65];
-    memcpy(h->configured, c->key.public_key, 32);
+    memcpy(h->configured, c->seq.key.public_key, 32);
     if (dsdn_zero32(h->chosen) || dsdn_equal32(h->chosen, h->configured)) return DSDN_OK;
     dsdn_hex_encode(h->chosen, 32, hex);
-    dsdn_line(c->lines, DSDN_WARN, "coordinator",
+    dsdn_line(c->seq.lines, DSDN_WARN, "coordinator",
               "signing with the rotated key %s. To do: give its file as --key from the next start on", hex);
-    return load_key(c, h->chosen, &c->key, error);
+    return load_key(c, h->chosen, &c->seq.key, error);
 }
 
 /* ---- events ---- */
@@ -92,7 +92,7 @@ static const struct dsdn_sys_row_committee *seat_of(const struct dsdn_state *s, 
 static uint64_t earliest_time(const struct coordinator *c, const struct dsdn_sys_row_head *head)
 {
     struct dsdn_follow_status log;
-    dsdn_follow_status(c->follow, &log);
+    dsdn_follow_status(c->seq.follow, &log);
     return MAX(log.newest.time_ms, head->time_ms);
 }
 
@@ -137,7 +137,7 @@ bool handoff_say(struct coordinator *c, const struct dsdn_state *s, uint16_t *ev
 {
     struct handoff *h = &c->handoff;
     const struct dsdn_sys_row_head *head = dsdn_head(s);
-    if (c->committee || !dsdn_equal32(head->authority, c->key.public_key)) return false;
+    if (c->committee || !dsdn_equal32(head->authority, c->seq.key.public_key)) return false;
     const struct dsdn_sys_row_committee *own = seat_of(s, head->authority_epoch, head->authority);
     *fields = &h->event;
     if (own && own->method == METHOD_DECISION && !own->completed) {
@@ -157,7 +157,7 @@ static const uint8_t *due_key(const struct coordinator *c, const struct dsdn_sys
 {
     bool started = earliest_time(c, head) >= head->next_from;
     if (started && holds(c, head->next_authority)) return head->next_authority;
-    return holds(c, head->authority) ? head->authority : c->key.public_key;
+    return holds(c, head->authority) ? head->authority : c->seq.key.public_key;
 }
 
 static enum handoff_answer judge(const struct coordinator *c, const struct dsdn_state *s, const uint8_t key[32])
@@ -189,22 +189,22 @@ void handoff_turn(struct coordinator *c)
     struct handoff *h = &c->handoff;
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint8_t requested[32];
-    if (!c->host.has_state || clock_ticks() < h->next_look_ms) return;
+    if (!c->seq.host.has_state || clock_ticks() < h->next_look_ms) return;
     h->next_look_ms = clock_ticks() + LOOK_MS;
-    const struct dsdn_state *s = host_state(&c->host);
-    const uint8_t *due = c->committee ? c->key.public_key : due_key(c, dsdn_head(s));
-    if (!dsdn_equal32(due, c->key.public_key)) {
+    const struct dsdn_state *s = host_state(&c->seq.host);
+    const uint8_t *due = c->committee ? c->seq.key.public_key : due_key(c, dsdn_head(s));
+    if (!dsdn_equal32(due, c->seq.key.public_key)) {
         memcpy(h->chosen, due, 32);
-        c->host.reopen = true;
+        c->seq.host.reopen = true;
         return;
     }
     memset(h->successor, 0, 32);
-    if (!handoff_requested(c->options->host.data, requested)) return;
+    if (!handoff_requested(c->seq.options->host.data, requested)) return;
     enum handoff_answer verdict = judge(c, s, requested);
     if (verdict == HANDOFF_PENDING) {
         memcpy(h->successor, requested, 32);
-    } else if (answer(c->options->host.data, (uint8_t)verdict, &why)) {
-        dsdn_line(c->lines, DSDN_WARN, "coordinator", "cannot answer rotate-key: %s", why.message);
+    } else if (answer(c->seq.options->host.data, (uint8_t)verdict, &why)) {
+        dsdn_line(c->seq.lines, DSDN_WARN, "coordinator", "cannot answer rotate-key: %s", why.message);
         h->next_look_ms += RETRY_MS;
     }
 }

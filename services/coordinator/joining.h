@@ -1,27 +1,23 @@
-/* joining.h: a coordinator's part in letting followers join (docs/explanation/checkpoints.md): it declares roots, and serves the genesis
- * and the declared checkpoints. */
+/* joining.h: a coordinator's part in letting followers join (docs/explanation/checkpoints.md): it declares roots, and keeps
+ * the declared checkpoints. */
 #ifndef DSDN_SERVICES_COORDINATOR_JOINING_H
 #define DSDN_SERVICES_COORDINATOR_JOINING_H
 
 #include "services/host/coordinators.h"
-#include "net/server.h"
 #include "roles/dsdn.h"
 #include "sinks/join/declare.h"
 
 struct coordinator;
 
 struct joining {
-    struct dsdn_text genesis; /* as GET /genesis sends it */
     struct dsdn_declared due; /* what `event` points into */
     struct dsdn_ev_checkpoint_declared event;
     struct dsdn_declarer declarer; /* of the member's or the sequencer's key, as a validator */
     struct coordinators others;    /* --coordinator, then the other members */
-    struct dsdn_origin header;     /* a Celestia header that one of them supplied; height 0: none */
 };
 
 /* joining_open comes before the log is opened. */
 int joining_open(struct coordinator *c, struct dsdn_error *error);
-void joining_close(struct coordinator *c);
 
 /* joining_declare submits this key's declaration of a state root, as a validator. */
 void joining_declare(struct coordinator *c);
@@ -31,13 +27,5 @@ void joining_turn(struct coordinator *c);
 
 /* joining_say is dsdn_authority_options.also; self is the coordinator.  Markers of an outage go first. */
 bool joining_say(void *self, const struct dsdn_state *s, uint16_t *event, const void **fields);
-
-/* joining_routes.c; self is the coordinator. */
-void joining_genesis(void *self, struct dsdn_request *r);
-void joining_network(void *self, struct dsdn_request *r);
-void joining_checkpoint(void *self, struct dsdn_request *r);
-void joining_declarations(void *self, struct dsdn_request *r);
-void joining_snapshots(void *self, struct dsdn_request *r);
-void joining_snapshot(void *self, struct dsdn_request *r);
 
 #endif

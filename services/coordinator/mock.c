@@ -40,7 +40,7 @@ struct mock {
 
 static const struct dsdn_state *state_of(const struct mock *m)
 {
-    return dsdn_engine_state(dsdn_follow_engine(m->c->follow));
+    return dsdn_engine_state(dsdn_follow_engine(m->c->seq.follow));
 }
 
 void mock_node_key(const char *label, struct dsdn_sign_key *key)
@@ -100,7 +100,7 @@ int mock_say(struct mock *m, const struct dsdn_sign_key *key, const struct dsdn_
              const struct dsdn_text *events, uint64_t *nonce, uint8_t message[32], struct dsdn_error *error)
 {
     const struct dsdn_state *s = state_of(m);
-    struct words_author author = {.genesis = m->c->genesis.hash,
+    struct words_author author = {.genesis = m->c->seq.genesis.hash,
                                   .protocol = dsdn_head(s)->version,
                                   .nonce = nonce_used(s, key->public_key),
                                   .key = key,
@@ -113,7 +113,7 @@ int mock_say(struct mock *m, const struct dsdn_sign_key *key, const struct dsdn_
         author.nonce++;
         int rc = words_sign(&author, events, m->builder, &bundle, error);
         if (rc) return rc;
-        answer = dsdn_pool_offer(m->c->pool, dsdn_follow_engine(m->c->follow), clock_time(),
+        answer = dsdn_pool_offer(m->c->seq.pool, dsdn_follow_engine(m->c->seq.follow), clock_time(),
                                  bundle.bytes, bundle.len, &used, message, error);
     }
     *nonce = author.nonce;
@@ -125,7 +125,7 @@ int mock_say(struct mock *m, const struct dsdn_sign_key *key, const struct dsdn_
         p->nonce = author.nonce;
         p->said_ms = clock_ticks();
     }
-    return dsdn_pool_sync(m->c->pool, error);
+    return dsdn_pool_sync(m->c->seq.pool, error);
 }
 
 /* The log may never take what is wrong: nobody waits for it for ever. */
@@ -337,7 +337,7 @@ int mock_turn(struct mock *m, struct dsdn_error *error)
         dsdn_text_close(&p->events, ']');
         struct dsdn_error why = DSDN_ERROR_INIT;
         if (mock_say(m, &p->key, NULL, &p->events, &p->nonce, message, &why))
-            dsdn_line(m->c->lines, DSDN_WARN, "mock", "a mock node could not submit its events: %s", why.message);
+            dsdn_line(m->c->seq.lines, DSDN_WARN, "mock", "a mock node could not submit its events: %s", why.message);
         p->event_cnt = 0;
     }
     return rc;

@@ -27,7 +27,7 @@ static void put_read_back(const struct posting *p, uint64_t height, const char *
 {
     char ns[DSDN_BASE64_LEN(DSDN_NAMESPACE_LEN) + 1] = "";
     dsdn_base64_encode(p->ns, sizeof p->ns, ns);
-    api_put_text(t, "rpc_url", p->a->c->da->name);
+    api_put_text(t, "rpc_url", p->a->c->seq.da->name);
     dsdn_text_key(t, "get");
     dsdn_text_open(t, '{');
     api_put_text(t, "jsonrpc", "2.0");
@@ -49,7 +49,7 @@ static void go_on(struct dsdn_request *r)
     struct dsdn_error why = DSDN_ERROR_INIT;
     char commitment[DSDN_BASE64_LEN(32) + 1] = "";
     struct dsdn_text t;
-    int rc = dsdn_submitter_run(p->submitter, p->a->c->host.health.head, 0, &why);
+    int rc = dsdn_submitter_run(p->submitter, p->a->c->seq.host.health.head, 0, &why);
     const struct dsdn_submit *state = dsdn_submitter_state(p->submitter);
     if (!rc && !state->returned && state->phase != DSDN_SUBMIT_FAILED &&
         clock_ticks() - p->begun_ms < POST_MS) {
@@ -84,12 +84,12 @@ static void post(struct api *a, struct dsdn_request *r, const uint8_t *bytes, si
     }
     p->a = a;
     p->begun_ms = clock_ticks();
-    memcpy(p->ns, a->c->genesis.event.da_namespace, sizeof p->ns);
+    memcpy(p->ns, a->c->seq.genesis.event.da_namespace, sizeof p->ns);
     p->ns[sizeof p->ns - 1] ^= 1;
     struct dsdn_submitter_options options = {.post.ns = p->ns};
     r->state = p;
     r->gone = on_gone;
-    int rc = dsdn_submitter_new(a->c->da, &options, &p->submitter, &why);
+    int rc = dsdn_submitter_new(a->c->seq.da, &options, &p->submitter, &why);
     if (!rc) rc = dsdn_submitter_post(p->submitter, &blob, 1, &why);
     if (rc)
         api_refuse(r, API_UNAVAILABLE, why.message);

@@ -6,7 +6,7 @@ enum { LISTED_MAX = 200, ANSWER_MAX = 4096 };
 
 static const struct dsdn_state *state_of(const struct coordinator *c)
 {
-    return dsdn_engine_state(dsdn_follow_engine(c->follow));
+    return dsdn_engine_state(dsdn_follow_engine(c->seq.follow));
 }
 
 static const char *reason_of(const struct coordinator *c, const struct dsdn_node_health *h)
@@ -47,7 +47,7 @@ void node_health_answer(struct coordinator *c, const uint8_t id[32], struct dsdn
 {
     struct dsdn_node_health *h = dsdn_liveness_find(&c->prober.liveness, id);
     struct dsdn_text t;
-    if (c->host.has_state && dsdn_node_find(state_of(c), id) == DSDN_NO_ROW) {
+    if (c->seq.host.has_state && dsdn_node_find(state_of(c), id) == DSDN_NO_ROW) {
         dsdn_answer_error(r, 404, "NODE_UNKNOWN", "no such node is registered");
         return;
     }

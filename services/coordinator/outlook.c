@@ -13,12 +13,12 @@ enum { CONTACTS_MAX = 1200, VALIDATORS_LISTED = 100 }; /* together they fit into
 static struct dsdn_margins margins_of(const struct coordinator *c)
 {
     const struct dsdn_observer observer = fitness_observer(c);
-    return dsdn_margins(host_state(&c->host), &observer);
+    return dsdn_margins(host_state(&c->seq.host), &observer);
 }
 
 static void write_hosts(const struct coordinator *c, struct dsdn_text *t)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     const uint8_t *keys[DSDN_HOSTS_MAX];
     dsdn_text_open(t, '[');
     for (uint32_t i = 0, cnt = dsdn_hosts(s, keys); i < cnt; i++) {
@@ -41,7 +41,7 @@ static void write_hosts(const struct coordinator *c, struct dsdn_text *t)
 void outlook_margins(void *self, struct dsdn_text *t)
 {
     const struct coordinator *c = self;
-    if (c->host.has_state) {
+    if (c->seq.host.has_state) {
         const struct dsdn_margins margins = margins_of(c);
         margins_write(t, &margins);
         dsdn_text_key(t, "hosts");
@@ -55,7 +55,7 @@ void outlook_margins(void *self, struct dsdn_text *t)
 
 static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
     uint64_t capacity = 0, available = 0;
     for (uint32_t row = 0; row < nodes->row_end; row++) {
@@ -71,20 +71,20 @@ static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
 
 void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
 {
-    if (c->host.has_state && !c->ledger) {
+    if (c->seq.host.has_state) {
         const struct dsdn_margins margins = margins_of(c);
         put_capacity(c, t);
         margins_metrics(t, &margins);
-        timetable_metrics(&c->host, t);
+        timetable_metrics(&c->seq.host, t);
     }
-    if (c->fitness.own.can[DSDN_ANSWERS] == DSDN_PRESENT) abilities_metrics(&c->fitness.own, t);
+    condition_metrics(&c->seq.condition, t);
 }
 
 /* ---- vitals ---- */
 
 static void write_validators(const struct coordinator *c, struct dsdn_text *t)
 {
-    const struct dsdn_da *quorum = c->host.follower.router.layers[DSDN_DA_QUORUM];
+    const struct dsdn_da *quorum = c->seq.host.follower.router.layers[DSDN_DA_QUORUM];
     uint32_t cnt = quorum ? layer_members(dsdn_fallback_members(quorum)) : 0;
     char name[NETWORK_NAME_LEN];
     dsdn_text_key(t, "validators");
@@ -116,11 +116,11 @@ void outlook_vitals(const void *self, struct dsdn_text *t)
 {
     const struct coordinator *c = self;
     uint32_t room = CONTACTS_MAX;
-    dsdn_text_member_hex(t, "key", (c->committee ? committee_member_key(c->committee) : &c->key)->public_key, 32);
-    abilities_write(&c->fitness.own, t);
+    dsdn_text_member_hex(t, "key", coordinator_own_key(c)->public_key, 32);
+    abilities_write(&c->seq.condition.own, t);
     if (c->validating.validator) dsdn_text_member_string(t, "companion", "validator");
     write_validators(c, t);
-    timetable_write(&c->host, t);
+    timetable_write(&c->seq.host, t);
     dsdn_text_key(t, "contacts_s");
     dsdn_text_open(t, '{');
     write_contacts(&c->prober.liveness, true, &room, t);

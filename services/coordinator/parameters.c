@@ -149,12 +149,3 @@ struct dsdn_list parameters_list(struct parameters *p, const struct profile *pro
     }
     return (struct dsdn_list){p->bytes, cnt, (uint32_t)(at - p->bytes)};
 }
-
-bool parameters_ask_for_daily_cost(struct dsdn_list params)
-{
-    const struct dsdn_parameter_desc *mark = &dsdn_parameters[DSDN_PARAMETER_gate_pilot];
-    const uint8_t *at = params.items;
-    for (uint32_t i = 0; i < params.count; i++, at += 1 + *at + 8)
-        if (dsdn_parameter_rule(at + 1, *at) == mark) return (int64_t)dsdn_load64(at + 1 + *at) == mark->value;
-    return false;
-}

@@ -11,7 +11,7 @@ struct parameters {
     int64_t value[DSDN_PARAMETER_CNT];
     int64_t token_nano_usd;                 /* for the prices of a public profile; 0: $0.05 */
     uint64_t block_ms;                      /* as measured, for the periods in heights; 0: the usual */
-    bool asks_for_daily_cost;               /* see parameters_ask_for_daily_cost */
+    bool asks_for_daily_cost;               /* a ledger's mark for a default --daily-cost: gate_pilot, with its default value */
     uint8_t bytes[DSDN_PARAMETER_CNT * 64]; /* of the list */
 };
 
@@ -24,9 +24,5 @@ int64_t parameters_initial(uint32_t index, const struct profile *profile, bool d
 /* parameters_list is the field `params` of a genesis with this protocol version; it points into *p.  It leaves out default values, except a
  * chosen max_validators: a draft must show that resilience_guard is not to set it. */
 struct dsdn_list parameters_list(struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet);
-
-/* Whether a ledger's sequencer has a --daily-cost by default.  Every host must agree on that, and earlier releases must still read the
- * genesis.  So the mark is that the list has gate_pilot with its default value, which they never wrote and no ledger reads. */
-bool parameters_ask_for_daily_cost(struct dsdn_list params);
 
 #endif

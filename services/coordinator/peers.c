@@ -1,28 +1,19 @@
 #include "services/coordinator/peers.h"
 
-#include "net/http.h"
 #include "net/url.h"
 #include "services/coordinator/committee_private.h"
 
 enum { FIRST_INTERVAL_MS = 100, INTERVAL_MAX_MS = 60000 };
 static const char magic[] = "DSDNURL1";
 
-static bool is_url(const char *url)
-{
-    for (const char *p = url; *p; p++)
-        if (*p <= ' ' || *p > '~' || *p == ',') return false;
-    return strlen(url) < PEER_URL_CAP && !dsdn_http_check(url, NULL);
-}
-
 int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error)
 {
-    const struct coordinator_options *o = c->options;
+    const struct coordinator_options *o = c->seq.options;
     const char *host = o->listen;
     char buffer[ROSTER_ADDRESS + 1];
     if (o->public_url) {
         (void)snprintf(c->url, sizeof c->url, "%s", o->public_url);
-        return is_url(o->public_url) ? DSDN_OK
-                                     : dsdn_fail(error, DSDN_E_USAGE, "--public-url must be one URL, such as https://a.example");
+        return options_check_public_url(o, error);
     }
     size_t len = (size_t)(strrchr(host, ':') - host);
     if (strspn(host, "*0.:[]") >= len) { /* all interfaces: clients find it where the other members do */
@@ -32,7 +23,7 @@ int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error
     }
     bool bracket = *host != '[' && memchr(host, ':', len);
     if (len && strspn(host, "*0.:[]") < len)
-        (void)snprintf(c->url, sizeof c->url, "%s://%s%.*s%s:%u", host_scheme(&c->host), bracket ? "[" : "", (int)len, host,
+        (void)snprintf(c->url, sizeof c->url, "%s://%s%.*s%s:%u", host_scheme(&c->seq.host), bracket ? "[" : "", (int)len, host,
                        bracket ? "]" : "", port);
     return DSDN_OK;
 }
@@ -41,7 +32,7 @@ int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error
 
 static bool current_members(const struct committee *m, struct dsdn_members *members)
 {
-    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(m->c->follow));
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(m->c->seq.follow));
     return dsdn_members_of(s, dsdn_head(s)->authority_epoch, members);
 }
 
@@ -70,16 +61,16 @@ void peers_ask(struct committee *m, uint64_t now_ms)
         if (now_ms < p->due_ms || dsdn_equal32(p->key, m->key.public_key)) continue;
         p->due_ms = now_ms + p->interval_ms;
         p->interval_ms = 2 * p->interval_ms < INTERVAL_MAX_MS ? 2 * p->interval_ms : INTERVAL_MAX_MS;
-        ask(m, p->key, i, m->c->genesis.hash);
+        ask(m, p->key, i, m->c->seq.genesis.hash);
     }
 }
 
 static void take_url(struct peer *p, struct dsdn_view text)
 {
-    char url[PEER_URL_CAP] = "";
+    char url[PUBLIC_URL_CAP] = "";
     if (text.len >= sizeof url) return;
     memcpy(url, text.bytes, text.len);
-    if (!*url || is_url(url)) memcpy(p->url, url, sizeof url);
+    if (!*url || options_is_public_url(url)) memcpy(p->url, url, sizeof url);
 }
 
 static void answer_ping(struct committee *m, uint32_t slot)
@@ -88,7 +79,7 @@ static void answer_ping(struct committee *m, uint32_t slot)
     struct dsdn_text t;
     dsdn_text_init(&t, sizeof response - PEERS_MAGIC_LEN, 0);
     dsdn_text_open(&t, '{');
-    abilities_write(&m->c->fitness.own, &t);
+    abilities_write(&m->c->seq.condition.own, &t);
     dsdn_text_close(&t, '}');
     memcpy(response, magic, PEERS_MAGIC_LEN);
     if (t.len) memcpy(response + PEERS_MAGIC_LEN, t.bytes, t.len);
@@ -98,7 +89,7 @@ static void answer_ping(struct committee *m, uint32_t slot)
 
 bool peers_handle(struct committee *m, const struct dsdn_carry_in *in)
 {
-    uint8_t response[PEERS_MAGIC_LEN + PEER_URL_CAP];
+    uint8_t response[PEERS_MAGIC_LEN + PUBLIC_URL_CAP];
     if (in->what == DSDN_CARRY_LOST || in->bytes.len < PEERS_MAGIC_LEN || memcmp(in->bytes.bytes, magic, PEERS_MAGIC_LEN) != 0) return false;
     struct dsdn_view rest = {in->bytes.bytes + PEERS_MAGIC_LEN, in->bytes.len - PEERS_MAGIC_LEN};
     if (in->what == DSDN_CARRY_ANSWER) {
@@ -107,13 +98,13 @@ bool peers_handle(struct committee *m, const struct dsdn_carry_in *in)
         return true;
     }
     if (rest.len != 32) return false;
-    if (!dsdn_equal32(rest.bytes, m->c->genesis.hash)) {
+    if (!dsdn_equal32(rest.bytes, m->c->seq.genesis.hash)) {
         bool is_ping = dsdn_equal32(rest.bytes, m->key.public_key);
         if (is_ping) answer_ping(m, in->slot);
         return is_ping;
     }
     memcpy(response, magic, PEERS_MAGIC_LEN);
-    memcpy(response + PEERS_MAGIC_LEN, m->c->url, PEER_URL_CAP);
+    memcpy(response + PEERS_MAGIC_LEN, m->c->url, PUBLIC_URL_CAP);
     dsdn_carry_answer(m->carrier, in->slot, (struct dsdn_view){response, PEERS_MAGIC_LEN + strlen(m->c->url)});
     return true;
 }
@@ -154,7 +145,7 @@ static void write_quorum(const struct fallback *f, struct dsdn_text *t)
 static void write_emergency(const char *layers, struct dsdn_text *t)
 {
     static const char prefix[] = "emergency:";
-    char url[PEER_URL_CAP] = "";
+    char url[PUBLIC_URL_CAP] = "";
     const char *named = strstr(layers, prefix), *start = named ? named + strlen(prefix) : "";
     (void)snprintf(url, sizeof url, "%.*s", (int)strcspn(start, " "), start);
     struct dsdn_url parts;
@@ -167,12 +158,12 @@ static void write_emergency(const char *layers, struct dsdn_text *t)
 void peers_write(const struct coordinator *c, struct dsdn_text *t)
 {
     dsdn_text_open(t, '{');
-    dsdn_text_member_hex(t, "genesis", c->genesis.hash, 32);
+    dsdn_text_member_hex(t, "genesis", c->seq.genesis.hash, 32);
     dsdn_text_key(t, "coordinators");
     write_coordinators(c, t);
     dsdn_text_key(t, "quorum");
-    write_quorum(&c->host.follower.fallback, t);
+    write_quorum(&c->seq.host.follower.fallback, t);
     dsdn_text_key(t, "emergency");
-    write_emergency(c->outage.layers, t);
+    write_emergency(c->seq.outage.layers, t);
     dsdn_text_close(t, '}');
 }

@@ -9,10 +9,10 @@
 
 #include "log/json.h"
 #include "net/rpc/carrier.h"
+#include "services/sequencer/options.h"
 
-#define PEER_URL_CAP 301u
-#define PEERS_TAG    (UINT64_C(3) << 62) /* both bits set: the tag of a request for a URL */
-#define PEERS_PING   UINT16_MAX          /* its lowest bits, in place of a position */
+#define PEERS_TAG  (UINT64_C(3) << 62) /* both bits set: the tag of a request for a URL */
+#define PEERS_PING UINT16_MAX          /* its lowest bits, in place of a position */
 
 enum { PEERS_MAGIC_LEN = 8 };
 
@@ -23,7 +23,7 @@ struct committee;
 /* What is known about the member at one position of the committee. */
 struct peer {
     uint8_t key[32];
-    char url[PEER_URL_CAP]; /* "": unknown */
+    char url[PUBLIC_URL_CAP]; /* "": unknown */
     uint64_t due_ms, interval_ms;
 };
 

@@ -26,7 +26,7 @@ static int fill_random(void *out, size_t len, struct dsdn_error *error)
 int prober_open(struct coordinator *c, struct dsdn_authority_options *authority, struct dsdn_error *error)
 {
     struct prober *p = &c->prober;
-    const struct coordinator_options *o = c->options;
+    const struct coordinator_options *o = c->seq.options;
     uint8_t seed[32];
     authority->heals_node = HEALS_PER_NODE;
     authority->heal_bytes = HEAL_BYTES;
@@ -54,7 +54,7 @@ void prober_close(struct prober *p)
 
 static bool is_overdrawn(const struct coordinator *c, const struct dsdn_node_health *h)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     uint32_t row = dsdn_node_find(s, h->id);
     return row != DSDN_NO_ROW && dsdn_repair_overdrawn(s, h, dsdn_node_at(s, row));
 }
@@ -69,21 +69,21 @@ static void log_change(const struct coordinator *c, const struct probe_slot *slo
     dsdn_hex_encode(after->id, 8, node);
     dsdn_hex_encode(slot->probe.chunk, 8, chunk);
     if (dsdn_node_unreachable(after) && !dsdn_node_unreachable(before))
-        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s does not answer at its registered address", node);
+        dsdn_line(c->seq.lines, DSDN_WARN, "repair", "node %s does not answer at its registered address", node);
     else if (dsdn_node_unreachable(before) && !dsdn_node_unreachable(after))
-        dsdn_line(c->lines, DSDN_INFO, "repair", "node %s is reachable again", node);
+        dsdn_line(c->seq.lines, DSDN_INFO, "repair", "node %s is reachable again", node);
     if (after->passes && !before->passes && !after->active && is_overdrawn(c, after))
-        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s was out for 72 hours in 30 days, so it stays out until its replicas are rebuilt", node);
+        dsdn_line(c->seq.lines, DSDN_WARN, "repair", "node %s was out for 72 hours in 30 days, so it stays out until its replicas are rebuilt", node);
     if (after->declined_ticks && !before->declined_ticks)
-        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s cannot store new chunks, and gets none: %s", node, dsdn_decline_text(after->decline));
+        dsdn_line(c->seq.lines, DSDN_WARN, "repair", "node %s cannot store new chunks, and gets none: %s", node, dsdn_decline_text(after->decline));
     else if (before->declined_ticks && !after->declined_ticks)
-        dsdn_line(c->lines, DSDN_INFO, "repair", "node %s can store chunks again", node);
+        dsdn_line(c->seq.lines, DSDN_INFO, "repair", "node %s can store chunks again", node);
     if (after->stalled && after->strikes == 1)
-        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s has stopped following the log", node);
+        dsdn_line(c->seq.lines, DSDN_WARN, "repair", "node %s has stopped following the log", node);
     if (dsdn_node_bad_replicas(after) > dsdn_node_bad_replicas(before))
-        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s failed the spot check of chunk %s", node, chunk);
+        dsdn_line(c->seq.lines, DSDN_WARN, "repair", "node %s failed the spot check of chunk %s", node, chunk);
     if (after->isolation.evidence == DSDN_ISOLATION_EVIDENCE && before->isolation.evidence < DSDN_ISOLATION_EVIDENCE)
-        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s fails its isolation probes: it does not store its replicas", node);
+        dsdn_line(c->seq.lines, DSDN_WARN, "repair", "node %s fails its isolation probes: it does not store its replicas", node);
 }
 
 /* A trial must end while the holds last, even if the coordinator was busy: that affects control trials just as often. */
@@ -134,8 +134,8 @@ static bool plan_read(struct coordinator *c, struct probe_slot *slot)
 {
     enum { ONE_IN = 8 };
     uint8_t seed[32];
-    slot->reads_leaf = slot->probe.size && dsdn_read_price(host_state(&c->host)) &&
-                       !is_leaving(host_state(&c->host), &slot->probe) &&
+    slot->reads_leaf = slot->probe.size && dsdn_read_price(host_state(&c->seq.host)) &&
+                       !is_leaving(host_state(&c->seq.host), &slot->probe) &&
                        (slot->random[1] % ONE_IN == 0 || find_failed_read(&c->prober, slot->probe.node)) &&
                        !fill_random(seed, sizeof seed, NULL);
     if (slot->reads_leaf) dsdn_sign_key_from_seed(&slot->stranger, seed);
@@ -173,12 +173,12 @@ static void begin(struct coordinator *c, struct probe_slot *slot, uint64_t now_m
 static void begin_check(struct coordinator *c, struct probe_slot *slot, uint64_t now_ms)
 {
     const struct dsdn_probe *probe = &slot->probe;
-    struct dsdn_check_options options = {.genesis = c->genesis.hash,
+    struct dsdn_check_options options = {.genesis = c->seq.genesis.hash,
                                          .key = trial_key(c) ? trial_key(c) : &c->prober.key,
                                          .random = slot->random,
                                          .address = probe->address,
-                                         .pin = pin_of(host_state(&c->host), probe->node),
-                                         .dialer = p2p_dialer(c->host.p2p),
+                                         .pin = pin_of(host_state(&c->seq.host), probe->node),
+                                         .dialer = p2p_dialer(c->seq.host.p2p),
                                          .chunk = {.chunk = probe->chunk,
                                                    .leaf_root = probe->leaf_root,
                                                    .size = probe->size,
@@ -208,11 +208,11 @@ static void poll_check(struct coordinator *c, struct probe_slot *slot, uint64_t 
 void prober_turn(struct coordinator *c)
 {
     struct prober *p = &c->prober;
-    if (!p->enabled || !c->host.has_state) return;
-    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    if (!p->enabled || !c->seq.host.has_state) return;
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->seq.follow));
     struct dsdn_liveness_clock now = {clock_ticks(), dsdn_head(s)->time_ms, clock_time()};
     struct dsdn_follow_status log;
-    dsdn_follow_status(c->follow, &log);
+    dsdn_follow_status(c->seq.follow, &log);
     if (log.complete != DSDN_HEIGHT_NONE && log.newest.time_ms > now.log_ms) now.log_ms = log.newest.time_ms;
     if (dsdn_liveness_step(&p->liveness, s, now, NULL)) return; /* out of memory: the next survey tries again */
     bool more = true;

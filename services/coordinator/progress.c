@@ -15,7 +15,7 @@ static void end(struct progress_check *p)
 /* A node that misses its probes is judged by those. */
 static void begin(struct coordinator *c, struct progress_check *p, uint64_t now_ms)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&c->seq.host);
     const uint8_t *node = p->replica + 32;
     const struct dsdn_node_health *h = dsdn_liveness_find(&c->prober.liveness, node);
     uint32_t row = dsdn_chunk_find(s, p->replica);
@@ -25,12 +25,12 @@ static void begin(struct coordinator *c, struct progress_check *p, uint64_t now_
         return;
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
     memcpy(p->address, h->address, sizeof p->address);
-    const struct dsdn_check_options options = {.genesis = c->genesis.hash,
+    const struct dsdn_check_options options = {.genesis = c->seq.genesis.hash,
                                                .key = &c->prober.key,
                                                .random = random,
                                                .address = p->address,
                                                .pin = pin_of(s, node),
-                                               .dialer = p2p_dialer(c->host.p2p),
+                                               .dialer = p2p_dialer(c->seq.host.p2p),
                                                .chunk = {.chunk = p->replica,
                                                          .leaf_root = k->leaf_root,
                                                          .size = k->size,

@@ -55,7 +55,7 @@ static void save(const struct coordinator *c)
     put_span(bytes + 4, &r->now);
     put_span(bytes + 4 + SPAN_LEN, &r->due);
     if (dsdn_small_file_write(&dsdn_io_system, &seen_file, path, bytes, sizeof bytes, &why))
-        dsdn_line(c->lines, DSDN_WARN, "fallback",
+        dsdn_line(c->seq.lines, DSDN_WARN, "fallback",
                   "after a restart the proof of an outage may be missing: %s", why.message);
 }
 
@@ -96,12 +96,12 @@ int recovery_open(struct coordinator *c, struct dsdn_error *error)
     struct recovery *r = &c->recovery;
     struct dsdn_follow_status log;
     struct dsdn_fork_root root;
-    if (snprintf(r->dir, sizeof r->dir, "%s/outages", c->options->host.data) >= (int)sizeof r->dir)
+    if (snprintf(r->dir, sizeof r->dir, "%s/outages", c->seq.options->host.data) >= (int)sizeof r->dir)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
     int rc = dsdn_private_dir_make(r->dir, error);
     if (rc) return rc;
-    dsdn_follow_status(c->follow, &log);
-    dsdn_sequencer_root(dsdn_follow_sequencer(c->follow), &root);
+    dsdn_follow_status(c->seq.follow, &log);
+    dsdn_sequencer_root(dsdn_follow_sequencer(c->seq.follow), &root);
     r->looked = log.settled;
     r->bare = log.settled ? log.settled - 1 : 0;
     r->height = log.settled ? root.eff : 0;
@@ -142,7 +142,7 @@ static void finish(struct coordinator *c, uint64_t sequence)
     struct recovery *r = &c->recovery;
     struct dsdn_origin header;
     r->now.end = sequence + 1;
-    if (r->work || !dsdn_follow_origin(c->follow, r->now.to, &header)) return; /* the next batch will do */
+    if (r->work || !dsdn_follow_origin(c->seq.follow, r->now.to, &header)) return; /* the next batch will do */
     memcpy(r->now.hash, header.hash, 32);
     if (r->due.end) {
         r->now.first = r->due.first;
@@ -159,8 +159,8 @@ static bool is_takeover(struct coordinator *c, uint64_t sequence)
 {
     struct dsdn_buffer buffer = {NULL, 0, 0};
     struct dsdn_record record;
-    bool is = !dsdn_follow_sync(c->follow, NULL) &&
-              !dsdn_store_read(dsdn_follow_store(c->follow), sequence, &buffer, &record, NULL) &&
+    bool is = !dsdn_follow_sync(c->seq.follow, NULL) &&
+              !dsdn_store_read(dsdn_follow_store(c->seq.follow), sequence, &buffer, &record, NULL) &&
               dsdn_batch_takeover(record.batch);
     dsdn_buffer_free(&buffer);
     return is;
@@ -197,11 +197,11 @@ void recovery_look(struct coordinator *c)
     struct recovery *r = &c->recovery;
     struct dsdn_applied_facts facts;
     struct dsdn_follow_status log;
-    if (dsdn_avail_genesis(&c->genesis)) return; /* its light client passes on no proofs */
-    dsdn_follow_status(c->follow, &log);
+    if (dsdn_avail_genesis(&c->seq.genesis)) return; /* its light client passes on no proofs */
+    dsdn_follow_status(c->seq.follow, &log);
     for (; r->looked < log.included; r->looked++) {
         bool certified;
-        if (!dsdn_sequencer_facts(dsdn_follow_sequencer(c->follow), r->looked, &facts)) continue;
+        if (!dsdn_sequencer_facts(dsdn_follow_sequencer(c->seq.follow), r->looked, &facts)) continue;
         uint64_t height = place_of(&facts.inclusions, &certified);
         if (height != DSDN_HEIGHT_NONE) take(c, r->looked, height, certified);
     }
@@ -218,14 +218,14 @@ static void made(struct coordinator *c)
     if (r->trouble.code) {
         r->pause_ms = backoff_next(r->pause_ms, AGAIN_MS, AGAIN_MOST_MS);
         r->again_ms = clock_ticks() + r->pause_ms;
-        dsdn_line(c->lines, DSDN_WARN, "fallback", "no proof of the outage yet: %s", r->trouble.message);
+        dsdn_line(c->seq.lines, DSDN_WARN, "fallback", "no proof of the outage yet: %s", r->trouble.message);
         return;
     }
     r->made = r->due;
     r->due.end = 0;
     save(c);
     file_name(r, &r->made, path, sizeof path);
-    dsdn_line(c->lines, DSDN_INFO, "fallback", "wrote the proof that Celestia has every batch of the outage: %s",
+    dsdn_line(c->seq.lines, DSDN_INFO, "fallback", "wrote the proof that Celestia has every batch of the outage: %s",
               path);
 }
 
@@ -238,7 +238,7 @@ void recovery_turn(struct coordinator *c)
         if (recovery_done(r->work, &r->trouble)) made(c);
         return;
     }
-    dsdn_follow_status(c->follow, &log);
+    dsdn_follow_status(c->seq.follow, &log);
     if (!r->due.end || log.durable < r->due.end || clock_ticks() < r->again_ms) return;
     file_name(r, &r->due, path, sizeof path);
     if (recovery_begin(c, &r->due, path, &r->work, &r->trouble)) made(c);

@@ -110,21 +110,21 @@ int recovery_begin(const struct coordinator *c, const struct recovery_span *span
     *work = NULL;
     if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the proof of an outage");
     w->span = *span;
-    w->genesis = &c->genesis;
-    w->heights = (struct dsdn_primary_span){.url = c->options->host.da,
-                                            .token_file = c->options->host.token_file,
-                                            .timeout_ms = c->options->timeout_ms,
+    w->genesis = &c->seq.genesis;
+    w->heights = (struct dsdn_primary_span){.url = c->seq.options->host.da,
+                                            .token_file = c->seq.options->host.token_file,
+                                            .timeout_ms = c->seq.options->timeout_ms,
                                             .genesis = w->genesis,
                                             .from = span->from,
                                             .to = span->to,
                                             .to_hash = w->span.hash,
                                             .stop = &w->stop};
-    w->log = c->follow_dir;
+    w->log = c->seq.follow_dir;
     w->why = (struct dsdn_error)DSDN_ERROR_INIT;
     snprintf(w->path, sizeof w->path, "%s", path);
     snprintf(w->part, sizeof w->part, "%s.partial", path);
     w->item = (struct work_item){.run = run, .done = done};
-    workers_add(c->host.jobs, WORK_HEAL, &w->item);
+    workers_add(c->seq.host.jobs, WORK_HEAL, &w->item);
     *work = w;
     return DSDN_OK;
 }

@@ -51,7 +51,7 @@ static const json_t *load(struct api *a, const char *name)
     char path[PATH_LEN];
     if (!a->scheduler) a->scheduler = json_object();
     if (!json_object_get(a->scheduler, name)) {
-        snprintf(path, sizeof path, "%.4000s/scheduler/%s.json", a->c->options->host.data, name);
+        snprintf(path, sizeof path, "%.4000s/scheduler/%s.json", a->c->seq.options->host.data, name);
         json_t *document = json_load_file(path, 0, NULL);
         json_object_set_new(a->scheduler, name, document ? document : json_null());
     }
@@ -74,7 +74,7 @@ static int write_document(const char *data, const char *name, const json_t *docu
 static bool save(struct api *a, struct dsdn_request *r, const char *name, json_t *document)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = write_document(a->c->options->host.data, name, document, &why);
+    int rc = write_document(a->c->seq.options->host.data, name, document, &why);
     json_decref(document);
     json_object_del(a->scheduler, name);
     if (rc) api_refuse(r, API_UNAVAILABLE, why.message);

@@ -58,14 +58,14 @@ static void drop_absent(struct trial *t, const struct dsdn_liveness *l)
 
 const struct dsdn_sign_key *trial_key(const struct coordinator *c)
 {
-    const struct dsdn_sign_key *key = c->committee ? committee_member_key(c->committee) : &c->key;
-    return dsdn_isolation_allowed(dsdn_engine_state(dsdn_follow_engine(c->follow)), key->public_key) ? key : NULL;
+    const struct dsdn_sign_key *key = c->committee ? committee_member_key(c->committee) : &c->seq.key;
+    return dsdn_isolation_allowed(dsdn_engine_state(dsdn_follow_engine(c->seq.follow)), key->public_key) ? key : NULL;
 }
 
 struct trial *trial_begin(struct coordinator *c, struct dsdn_probe *probe, const uint8_t random[32], enum dsdn_trial *kind,
                           uint64_t now_ms)
 {
-    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->seq.follow));
     const struct dsdn_sign_key *key = trial_key(c);
     struct trial *t = unused_trial(c->prober.trials);
     struct draw draw;
@@ -79,11 +79,11 @@ struct trial *trial_begin(struct coordinator *c, struct dsdn_probe *probe, const
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, held);
     const uint8_t *block = planned == DSDN_TRIAL_CONTROL ? draw.block : random;
     *t = (struct trial){.begun_ms = now_ms, .hold.leaf = leaf_drawn(block, k->chunk, probe->node, k->size)};
-    t->hold.dialer = p2p_dialer(c->host.p2p);
+    t->hold.dialer = p2p_dialer(c->seq.host.p2p);
     name_holders(t, s, held, probe->node);
     drop_absent(t, &c->prober.liveness);
     const struct dsdn_client_options client = {
-        .genesis = c->genesis.hash, .key = key, .seed = draw.session, .answer_ms = ANSWER_MS, .busy_ms = ANSWER_MS, .tries = 1};
+        .genesis = c->seq.genesis.hash, .key = key, .seed = draw.session, .answer_ms = ANSWER_MS, .busy_ms = ANSWER_MS, .tries = 1};
     if (dsdn_hold_begin(&t->hold, &client, now_ms, NULL)) {
         dsdn_hold_end(&t->hold);
         return NULL;

@@ -38,7 +38,7 @@ static void advise_parameters(const struct coordinator *c, const struct dsdn_sta
         if (value >= a->enough || !dsdn_parameter(s, a->needs) ||
             (a->needs != a->parameter && !dsdn_rent_known(s)))
             continue;
-        dsdn_line(c->lines, DSDN_WARN, "upgrade",
+        dsdn_line(c->seq.lines, DSDN_WARN, "upgrade",
                   "%s is still %" PRId64 ", so %s; new public networks have %" PRId64
                   " (docs/reference/profiles.md, \"Upgraded networks\")",
                   dsdn_parameters[a->parameter].name, value, a->harm,
@@ -50,11 +50,11 @@ static void advise_delay(const struct coordinator *c, const struct dsdn_state *s
 {
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
     uint64_t used = 0;
-    if (c->options->delay_ms || c->committee || DSDN_SETTING(s, batch_interval_ms)) return;
+    if (c->seq.options->delay_ms || c->committee || DSDN_SETTING(s, batch_interval_ms)) return;
     for (uint32_t row = 0; row < nodes->row_end; row++)
         if (dsdn_table_live(nodes, row)) used = dsdn_capped_add(used, dsdn_node_at(s, row)->used_bytes);
     if (used < SMALL_NETWORK_BYTES)
-        dsdn_line(c->lines, DSDN_INFO, "publisher",
+        dsdn_line(c->seq.lines, DSDN_INFO, "publisher",
                   "below 100 TB, frequent batches can cost more in Celestia fees than they earn; --delay "
                   "10000 makes fewer, and a commit then takes about 30 s");
 }
@@ -63,16 +63,16 @@ static void advise_stake(const struct coordinator *c, const struct dsdn_state *s
 {
     const struct dsdn_stake_prices prices = dsdn_stake_prices(s, s->parameters);
     if (prices.is_cheap)
-        dsdn_line(c->lines, DSDN_WARN, "margins", "a stake under 2%% of the supply could %s; `dsdn network status` prints the commands that prevent it",
+        dsdn_line(c->seq.lines, DSDN_WARN, "margins", "a stake under 2%% of the supply could %s; `dsdn network status` prints the commands that prevent it",
                   dsdn_attack_words(prices.cheapest));
 }
 
 void tuning_turn(struct coordinator *c)
 {
-    const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
-    if (c->advised || !c->host.has_state || g->chain_profile == DSDN_PROFILE_DEVNET) return;
-    const struct dsdn_state *s = host_state(&c->host);
-    if (dsdn_protocol_is_outdated(dsdn_head(s)->version) || publish_lags(c)) return;
+    const struct dsdn_ev_genesis_declared *g = &c->seq.genesis.event;
+    if (c->advised || !c->seq.host.has_state || g->chain_profile == DSDN_PROFILE_DEVNET) return;
+    const struct dsdn_state *s = host_state(&c->seq.host);
+    if (dsdn_protocol_is_outdated(dsdn_head(s)->version) || publish_lags(&c->seq)) return;
     c->advised = true;
     /* An upgrade changes no parameter, so a network keeps the values with which its first version began. */
     if (dsdn_genesis_version(g) < DSDN_PROTOCOL(6, 0, 0)) advise_parameters(c, s);

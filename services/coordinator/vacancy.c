@@ -39,7 +39,7 @@ static bool responds(void *committee, const uint8_t key[32])
 {
     struct committee *m = committee;
     const struct vacancy_candidate *c = find(&m->vacancy, key);
-    uint64_t patience_ms = SILENT_LOOKS * look_interval(host_state(&m->c->host));
+    uint64_t patience_ms = SILENT_LOOKS * look_interval(host_state(&m->c->seq.host));
     return dsdn_equal32(key, m->key.public_key) ||
            (c && c->heard_ms && clock_ticks() - c->heard_ms < patience_ms);
 }
@@ -134,8 +134,8 @@ static const char *reason(struct committee *m, const struct dsdn_state *s)
 void vacancy_turn(struct committee *m, uint64_t now_ms)
 {
     struct vacancy *v = &m->vacancy;
-    if (!m->c->host.has_state || m->c->host.phase != HOST_LIVE || now_ms < v->look_ms) return;
-    const struct dsdn_state *s = host_state(&m->c->host);
+    if (!m->c->seq.host.has_state || m->c->seq.host.phase != HOST_LIVE || now_ms < v->look_ms) return;
+    const struct dsdn_state *s = host_state(&m->c->seq.host);
     uint64_t epoch = dsdn_head(s)->authority_epoch;
     bool sits = dsdn_committee_seated(s, epoch, m->key.public_key);
     v->look_ms = now_ms + look_interval(s);
@@ -147,7 +147,7 @@ void vacancy_turn(struct committee *m, uint64_t now_ms)
     ping_candidates(m, s, now_ms);
     const char *why = reason(m, s);
     if (why && !v->asks)
-        dsdn_line(m->c->lines, DSDN_INFO, "committee", "asking for an early ceremony: %s", why);
+        dsdn_line(m->c->seq.lines, DSDN_INFO, "committee", "asking for an early ceremony: %s", why);
     v->asks = why != NULL;
     dsdn_applicant_request(m->applicant, v->asks ? epoch + 1 : 0);
 }

@@ -7,12 +7,12 @@
 
 enum { SELECTIONS_MAX = 256 };
 
-int change_selection_read(const struct coordinator *c, const char *table, const struct selection_query *query,
+int change_selection_read(const struct ledger *l, const char *table, const struct selection_query *query,
                           struct selection *s, struct dsdn_error *error)
 {
     if (!table) return dsdn_fail(error, DSDN_E_USAGE, "index, prefix, from and to need a table");
-    const int rc = ledger_read_selection(c, table, query, s, error);
-    if (rc || ledger_is_own_table(host_state(&c->host), s->table->number)) return rc;
+    const int rc = ledger_read_selection(l, table, query, s, error);
+    if (rc || ledger_is_own_table(host_state(&l->seq.host), s->table->number)) return rc;
     return dsdn_fail(error, DSDN_E_USAGE, "the stream has only the tables that /schema lists");
 }
 
@@ -26,7 +26,7 @@ static bool asks_for_whole(const json_t *entry)
     return json_is_object(entry) && !json_object_size(entry);
 }
 
-static int read_entry(const struct coordinator *c, const json_t *entry, struct selection *s,
+static int read_entry(const struct ledger *l, const json_t *entry, struct selection *s,
                       struct dsdn_error *error)
 {
     const char *table = text_of(entry, "table");
@@ -36,10 +36,10 @@ static int read_entry(const struct coordinator *c, const json_t *entry, struct s
     if (!understood || json_object_size(entry) != (size_t)understood)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "it must be an object with strings for table, index, prefix, from and to");
-    return change_selection_read(c, table, &query, s, error);
+    return change_selection_read(l, table, &query, s, error);
 }
 
-int change_selections_parse(struct change_selections *all, const struct coordinator *c, const char *text,
+int change_selections_parse(struct change_selections *all, const struct ledger *l, const char *text,
                             struct dsdn_error *error)
 {
     const int rc = dsdn_json_load(&all->entries, text, strlen(text), error);
@@ -55,7 +55,7 @@ int change_selections_parse(struct change_selections *all, const struct coordina
         struct selection s;
         if (asks_for_whole(entry))
             all->wants_whole = true;
-        else if (read_entry(c, entry, &s, &why))
+        else if (read_entry(l, entry, &s, &why))
             return dsdn_fail(error, why.code, "selection %zu: %s", i, why.message);
     }
     return DSDN_OK;
@@ -85,25 +85,25 @@ int change_selections_begin(struct change_selections *all, const struct change_f
 }
 
 /* The selection is read again for each batch, since upgrades and rollbacks change the tables. */
-static int put_changes(const struct coordinator *c, const json_t *entry, const struct change_file *file,
+static int put_changes(const struct ledger *l, const json_t *entry, const struct change_file *file,
                        struct dsdn_buffer *pieces)
 {
     const size_t start = pieces->len;
     struct selection s;
     if (asks_for_whole(entry)) return put(pieces, "[]");
-    int rc = read_entry(c, entry, &s, NULL);
+    int rc = read_entry(l, entry, &s, NULL);
     if (!rc) rc = change_message_selected(file, &s, pieces, NULL);
     if (!rc || rc == DSDN_E_NO_MEMORY) return rc;
     pieces->len = start;
     return put(pieces, "null");
 }
 
-int change_selections_continue(struct change_selections *all, const struct coordinator *c,
+int change_selections_continue(struct change_selections *all, const struct ledger *l,
                                const struct change_file *file, struct dsdn_buffer *pieces)
 {
     const json_t *entries = all->entries.root;
     assert(all->parts_left);
     const int rc =
-        put_changes(c, json_array_get(entries, json_array_size(entries) - all->parts_left--), file, pieces);
+        put_changes(l, json_array_get(entries, json_array_size(entries) - all->parts_left--), file, pieces);
     return rc ? rc : put(pieces, all->parts_left ? "," : "]}\n\n");
 }

@@ -12,7 +12,7 @@
 #include "services/ledger/change_files.h"
 #include "services/ledger/selection.h"
 
-struct coordinator;
+struct ledger;
 
 struct change_selections {
     struct dsdn_json_document entries; /* root NULL: the request has no `select` */
@@ -22,18 +22,18 @@ struct change_selections {
 
 /* Reads a selection that the stream can serve.  NOT_FOUND: no such table or index.  USAGE: another mistake.
  */
-int change_selection_read(const struct coordinator *c, const char *table, const struct selection_query *query,
+int change_selection_read(const struct ledger *l, const char *table, const struct selection_query *query,
                           struct selection *s, struct dsdn_error *error);
 
 /* It fails likewise, and the message then begins with "selection N: ".  Free it after a failure too. */
-int change_selections_parse(struct change_selections *all, const struct coordinator *c, const char *text,
+int change_selections_parse(struct change_selections *all, const struct ledger *l, const char *text,
                             struct dsdn_error *error);
 void change_selections_free(struct change_selections *all);
 
 /* Both append a struct dsdn_view for each piece.  The second is called while parts are left. */
 int change_selections_begin(struct change_selections *all, const struct change_file *file,
                             struct dsdn_buffer *pieces);
-int change_selections_continue(struct change_selections *all, const struct coordinator *c,
+int change_selections_continue(struct change_selections *all, const struct ledger *l,
                                const struct change_file *file, struct dsdn_buffer *pieces);
 
 #endif

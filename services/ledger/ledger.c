@@ -1,32 +1,18 @@
 #include "services/ledger/ledger.h"
 
 #include "services/ledger/ledger_upgrade.h"
+#include "sinks/join/declare.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/final.h"
 #include "statemachine/rules.h"
 #include "views/catalogues.h"
 
-#include <stdlib.h>
+#include <string.h>
 
 /* A restart checks at most about so many bytes of batches again, which takes two seconds. */
 enum { RESTART_BYTES = 16 << 20, FIRST_REPLAY_MS = 1000 };
 
 /* ---- opening ---- */
-
-int ledger_check_options(const struct coordinator_options *o, struct dsdn_error *error)
-{
-    const char *name = o->committee || o->share || o->seat                              ? "a committee"
-                       : o->host.fallback || o->drill_s || (o->api && o->api->fallback) ? "fallback layers"
-                       : o->host.peering.join || o->host.peering.listen || peering_has_settings(o->host.data)
-                           ? "a peer network"
-                       : o->faucet_key       ? "a faucet"
-                       : o->host.coordinator ? "other coordinators"
-                                             : NULL;
-    return name ? dsdn_fail(error, DSDN_E_USAGE,
-                            "the coordinator of a ledger is a single sequencer, and cannot have %s",
-                            name)
-                : DSDN_OK;
-}
 
 const uint8_t *ledger_module_hash(const struct dsdn_catalogue *catalogue)
 {
@@ -34,60 +20,54 @@ const uint8_t *ledger_module_hash(const struct dsdn_catalogue *catalogue)
     return module ? module->hash : catalogue->rules->identity;
 }
 
-int ledger_open(struct coordinator *c, struct dsdn_error *error)
+int ledger_open(struct ledger *l, struct dsdn_error *error)
 {
-    const struct dsdn_view profile = c->genesis.event.profile;
+    const struct dsdn_view profile = l->seq.genesis.event.profile;
     if (profile.len < strlen(DSDN_CATALOGUE_PREFIX) ||
         memcmp(profile.bytes, DSDN_CATALOGUE_PREFIX, strlen(DSDN_CATALOGUE_PREFIX)) != 0)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "this genesis names no catalogue; create one with `dsdn-coordinator init --catalogue`");
-    if (c->options->upgrade && !dsdn_is_ledger(c->catalogue))
+    if (l->seq.options->upgrade && !dsdn_is_ledger(l->seq.catalogue))
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "--upgrade needs a catalogue that is declared with statemachine/declare_catalogue.h");
-    if (c->options->upgrade && !catalogue_module(c->catalogue))
+    if (l->seq.options->upgrade && !catalogue_module(l->seq.catalogue))
         return dsdn_fail(error, DSDN_E_USAGE, "--upgrade needs the new module; pass it with --catalogue FILE.wasm");
-    coordinator_serve_ledger(c);
-    c->ledger = calloc(1, sizeof *c->ledger);
-    if (!c->ledger) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    const int rc = ledger_history_open(&c->ledger->history, c, error);
-    return rc ? rc : ledger_alerts_open(c, error);
+    const int rc = ledger_history_open(&l->history, l, error);
+    return rc ? rc : ledger_alerts_open(l, error);
 }
 
-int ledger_attach(struct coordinator *c, struct dsdn_error *error)
+int ledger_attach(struct ledger *l, struct dsdn_error *error)
 {
-    const struct outcomes_options options = {.follow = c->follow,
-                                             .catalogue = catalogue_of_genesis(&c->genesis),
-                                             .lines = c->lines,
-                                             .data = c->options->host.data,
-                                             .log_dir = c->follow_dir,
+    const struct outcomes_options options = {.follow = l->seq.follow,
+                                             .catalogue = catalogue_of_genesis(&l->seq.genesis),
+                                             .lines = l->seq.lines,
+                                             .data = l->seq.options->host.data,
+                                             .log_dir = l->seq.follow_dir,
                                              .first_replay_ms = FIRST_REPLAY_MS};
-    c->ledger->keys.was_sequencer |= dsdn_follow_had_sequencer(c->follow, c->key.public_key);
-    const struct dsdn_error *damage = dsdn_follow_restart_point_damage(c->follow);
-    if (damage) dsdn_line(c->lines, DSDN_WARN, "log", "%s: %s", damage->file, damage->message);
-    dsdn_follow_checkpoint_for_restarts(c->follow, RESTART_BYTES);
-    return outcomes_open(&options, &c->ledger->outcomes, error);
+    ledger_meanwhile_open(l);
+    l->keys.was_sequencer |= dsdn_follow_had_sequencer(l->seq.follow, l->seq.key.public_key);
+    const struct dsdn_error *damage = dsdn_follow_restart_point_damage(l->seq.follow);
+    if (damage) dsdn_line(l->seq.lines, DSDN_WARN, "log", "%s: %s", damage->file, damage->message);
+    dsdn_follow_checkpoint_for_restarts(l->seq.follow, RESTART_BYTES);
+    return outcomes_open(&options, &l->outcomes, error);
 }
 
-void ledger_detach(struct coordinator *c)
+void ledger_detach(struct ledger *l)
 {
-    if (!c->ledger) return;
-    outcomes_close(c->ledger->outcomes);
-    c->ledger->outcomes = NULL;
+    outcomes_close(l->outcomes);
+    l->outcomes = NULL;
 }
 
-void ledger_close(struct coordinator *c)
+void ledger_close(struct ledger *l)
 {
-    if (!c->ledger) return;
-    ledger_standby_close(&c->ledger->standby);
-    ledger_takeover_close(&c->ledger->takeover);
-    ledger_forget_orders(c->ledger);
-    ledger_preconfirm_close(&c->ledger->preconfirm);
-    ledger_alerts_close(&c->ledger->alerts);
-    ledger_history_close(&c->ledger->history);
-    free(c->ledger);
-    c->ledger = NULL;
+    ledger_standby_close(&l->standby);
+    ledger_takeover_close(&l->takeover);
+    ledger_forget_orders(l);
+    ledger_preconfirm_close(&l->preconfirm);
+    ledger_alerts_close(&l->alerts);
+    ledger_history_close(&l->history);
 }
 
 static bool upgrade_waits(const struct dsdn_state *s)
@@ -95,20 +75,20 @@ static bool upgrade_waits(const struct dsdn_state *s)
     return s->tables[dsdn_sys_TABLE_upgrade].live_cnt != 0;
 }
 
-static bool has_newer_rules(const struct coordinator *c, const struct dsdn_state *s)
+static bool has_newer_rules(const struct ledger *l, const struct dsdn_state *s)
 {
-    return dsdn_head(s)->version < c->catalogue->version && !upgrade_waits(s);
+    return dsdn_head(s)->version < l->seq.catalogue->version && !upgrade_waits(s);
 }
 
-static void tell_rules(struct coordinator *c)
+static void tell_rules(struct ledger *l)
 {
-    const struct dsdn_state *s = host_state(&c->host);
-    if (!c->host.has_state || !dsdn_is_ledger(c->catalogue) ||
-        c->ledger->told_version == dsdn_head(s)->version)
+    const struct dsdn_state *s = host_state(&l->seq.host);
+    if (!l->seq.host.has_state || !dsdn_is_ledger(l->seq.catalogue) ||
+        l->told_version == dsdn_head(s)->version)
         return;
-    bool unused = has_newer_rules(c, s) && !ledger_upgrade_wanted(c, s);
-    c->ledger->told_version = dsdn_head(s)->version;
-    dsdn_line(c->lines, unused ? DSDN_WARN : DSDN_INFO, "catalogue", "%s has rules %u%s", c->catalogue->name,
+    bool unused = has_newer_rules(l, s) && !ledger_upgrade_wanted(l, s);
+    l->told_version = dsdn_head(s)->version;
+    dsdn_line(l->seq.lines, unused ? DSDN_WARN : DSDN_INFO, "catalogue", "%s has rules %u%s", l->seq.catalogue->name,
               DSDN_RULES_NUMBER(dsdn_head(s)->version),
               unused ? "; the module has newer ones, which take effect only with --upgrade" : "");
 }
@@ -121,16 +101,16 @@ struct own_event {
     uint8_t payload[sizeof(uint64_t) + 32];
 };
 
-static bool find_event(const struct coordinator *c, const struct dsdn_state *s, struct own_event *e)
+static bool find_event(const struct ledger *l, const struct dsdn_state *s, struct own_event *e)
 {
     struct dsdn_declared due;
-    const uint8_t *standby = ledger_keys_due(c, s);
+    const uint8_t *standby = ledger_keys_due(l, s);
     if (standby) {
         *e = (struct own_event){.type = DSDN_TYPE_SEQUENCER_CHANGED, .len = 32};
         memcpy(e->payload, standby, 32);
         return true;
     }
-    if (!dsdn_declare_due(c->follow, s, NULL, &due)) return false;
+    if (!dsdn_declare_due(l->seq.follow, s, NULL, &due)) return false;
     *e = (struct own_event){.type = DSDN_TYPE_CHECKPOINT_DECLARED, .len = sizeof e->payload};
     dsdn_store64(e->payload, due.sequence);
     memcpy(e->payload + sizeof due.sequence, due.root, 32);
@@ -140,10 +120,10 @@ static bool find_event(const struct coordinator *c, const struct dsdn_state *s, 
 /* Adopted rules need one more batch, before the pool accepts their events. */
 static bool on_due(void *self, const struct dsdn_state *s, bool backlog)
 {
-    const struct coordinator *c = self;
+    const struct ledger *l = self;
     struct own_event e;
-    if (backlog) return ledger_upgrade_due(c, s);
-    return dsdn_is_ledger(c->catalogue) && (upgrade_waits(s) || ledger_upgrade_due(c, s) || find_event(c, s, &e));
+    if (backlog) return ledger_upgrade_due(l, s);
+    return dsdn_is_ledger(l->seq.catalogue) && (upgrade_waits(s) || ledger_upgrade_due(l, s) || find_event(l, s, &e));
 }
 
 static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
@@ -167,7 +147,7 @@ static int on_apply(void *self, struct dsdn_engine *e, struct dsdn_prepared *bat
 
 static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *error)
 {
-    struct ledger_history *history = &((struct coordinator *)self)->ledger->history;
+    struct ledger_history *history = &((struct ledger *)self)->history;
     int rc = ledger_history_note(history, e, error);
     return rc ? rc : ledger_history_sync(history, error);
 }
@@ -178,58 +158,62 @@ const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_a
 
 void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
-    struct coordinator *c = self;
-    struct ledger *l = c->ledger;
+    struct ledger *l = self;
     if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
     if (outcomes_add(l->outcomes, e, batch, &l->failure)) return;
-    ledger_preconfirm_applied(c, batch);
-    if (c->pool) dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(e));
-    if (c->pool) ledger_pool_count(c, batch);
-    ledger_changes_add(c, e, batch); /* requests may be served from here on */
-    if (c->pool) dsdn_pool_applied(c->pool, e, batch);
-    ledger_keys_note(c, dsdn_engine_state(e));
-    ledger_takeover_applied(c, batch->batch.header.sequence);
-    (void)ledger_alerts_batch(c, e, batch, &l->failure);
+    ledger_preconfirm_applied(l, batch);
+    if (l->seq.pool) dsdn_pool_set_catalogue(l->seq.pool, dsdn_engine_rules(e));
+    if (l->seq.pool) ledger_pool_count(l, batch);
+    ledger_changes_add(l, e, batch); /* requests may be served from here on */
+    if (l->seq.pool) dsdn_pool_applied(l->seq.pool, e, batch);
+    ledger_keys_note(l, dsdn_engine_state(e));
+    ledger_takeover_applied(l, batch->batch.header.sequence);
+    (void)ledger_alerts_batch(l, e, batch, &l->failure);
 }
 
 /* The batches before the restart point are not applied again, so everything that is derived from them must be durable by now. */
-static int save_progress(struct coordinator *c, struct dsdn_error *error)
+static int save_progress(struct ledger *l, struct dsdn_error *error)
 {
-    outcomes_turn(c->ledger->outcomes, c->host.jobs);
-    const int rc = dsdn_signer_final(c->signer, dsdn_follow_final(c->follow), error);
-    return rc ? rc : dsdn_follow_save_restart_point(c->follow, outcomes_saved(c->ledger->outcomes), error);
+    outcomes_turn(l->outcomes, l->seq.host.jobs);
+    const int rc = dsdn_signer_final(l->seq.signer, dsdn_follow_final(l->seq.follow), error);
+    return rc ? rc : dsdn_follow_save_restart_point(l->seq.follow, outcomes_saved(l->outcomes), error);
 }
 
-int ledger_tick(void *self, struct dsdn_error *error)
+int ledger_begin_tick(void *self, struct dsdn_error *error)
 {
-    struct coordinator *c = self;
-    if (c->ledger->failure.code) return *error = c->ledger->failure, error->code;
+    struct ledger *l = self;
+    if (l->failure.code) return *error = l->failure, error->code;
     /* A restored checkpoint and a rollback change the rules without a batch. */
-    dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(dsdn_follow_engine(c->follow)));
-    ledger_pause_again(c);
-    int rc = ledger_history_sync(&c->ledger->history, error);
-    if (!rc) rc = ledger_upgrade_check(c, error);
-    if (!rc) rc = ledger_alerts_turn(c, error);
-    if (!rc) rc = outage_turn(c, error);
-    if (!rc) rc = ledger_keys_turn(c, error);
-    if (!rc) rc = ledger_takeover_turn(c, error);
-    if (!rc) rc = ledger_pool_turn(c, error);
-    if (!rc) rc = ledger_preconfirm_tick(c, error);
-    if (!rc) rc = save_progress(c, error);
-    if (rc) return rc;
-    ledger_waiting_turn(c);
-    ledger_changes_turn(c);
-    days_turn(&c->days);
-    tell_rules(c);
-    rival_turn(c);
-    fitness_turn(c);
-    rc = publish_turn(c, error);
-    if (!rc) ledger_standby_turn(c);
-    if (!rc) ledger_meanwhile_turn(c);
-    return rc;
+    dsdn_pool_set_catalogue(l->seq.pool, dsdn_engine_rules(dsdn_follow_engine(l->seq.follow)));
+    ledger_pause_again(l);
+    int rc = ledger_history_sync(&l->history, error);
+    if (!rc) rc = ledger_upgrade_check(l, error);
+    return rc ? rc : ledger_alerts_turn(l, error);
 }
 
-bool ledger_upgrades(const struct coordinator *c)
+int ledger_prepare_batches(void *self, struct dsdn_error *error)
 {
-    return c->ledger && ledger_upgrade_wanted(c, host_state(&c->host));
+    struct ledger *l = self;
+    int rc = ledger_keys_turn(l, error);
+    if (!rc) rc = ledger_takeover_turn(l, error);
+    if (!rc) rc = ledger_pool_turn(l, error);
+    if (!rc) rc = ledger_preconfirm_tick(l, error);
+    if (!rc) rc = save_progress(l, error);
+    if (rc) return rc;
+    ledger_waiting_turn(l);
+    ledger_changes_turn(l);
+    tell_rules(l);
+    return DSDN_OK;
+}
+
+int ledger_posted(void *self, struct dsdn_error *)
+{
+    ledger_standby_turn(self);
+    ledger_meanwhile_turn(self);
+    return DSDN_OK;
+}
+
+bool ledger_upgrades(const struct ledger *l)
+{
+    return ledger_upgrade_wanted(l, host_state(&l->seq.host));
 }

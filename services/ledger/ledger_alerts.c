@@ -22,10 +22,10 @@ static int save(const struct ledger_alerts *a, struct dsdn_error *error)
     return dsdn_small_file_write(&dsdn_io_system, &alerts_file, a->path, a->list, sizeof a->list, error);
 }
 
-int ledger_alerts_open(struct coordinator *c, struct dsdn_error *error)
+int ledger_alerts_open(struct ledger *l, struct dsdn_error *error)
 {
-    struct ledger_alerts *a = &c->ledger->alerts;
-    (void)snprintf(a->path, sizeof a->path, "%s/alerts", c->options->host.data);
+    struct ledger_alerts *a = &l->alerts;
+    (void)snprintf(a->path, sizeof a->path, "%s/alerts", l->seq.options->host.data);
     const int rc = dsdn_small_file_read_into(&dsdn_io_system, &alerts_file, a->path, a->list, error);
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
@@ -37,10 +37,9 @@ void ledger_alerts_close(struct ledger_alerts *alerts)
 
 /* ---- alerts ---- */
 
-bool ledger_alert_is_raised(const struct coordinator *c, enum ledger_alert_kind kind,
-                            const struct dsdn_state *s)
+bool ledger_alert_is_raised(const struct ledger *l, enum ledger_alert_kind kind, const struct dsdn_state *s)
 {
-    const struct ledger_alert *alert = &c->ledger->alerts.list[kind];
+    const struct ledger_alert *alert = &l->alerts.list[kind];
     return alert->next && alert->next <= dsdn_head(s)->sequence && alert->version == dsdn_head(s)->version;
 }
 
@@ -51,14 +50,14 @@ static bool has_kept_deadline(const struct dsdn_state *s)
     return dsdn_deadlines_kept(s, 1) != 0;
 }
 
-static void tell(struct coordinator *c, enum ledger_alert_kind kind, const char *message)
+static void tell(struct ledger *l, enum ledger_alert_kind kind, const char *message)
 {
-    c->ledger->alerts.told[kind] = true;
-    dsdn_line(c->lines, kind == ALERT_FAILURE ? DSDN_WARN : DSDN_ERROR_LINE, "catalogue",
+    l->alerts.told[kind] = true;
+    dsdn_line(l->seq.lines, kind == ALERT_FAILURE ? DSDN_WARN : DSDN_ERROR_LINE, "catalogue",
               "%.*s. To do: correct the rules, and publish them with --upgrade", NOTE_MESSAGE_CAP, message);
 }
 
-static int take_note(struct coordinator *c, const struct dsdn_state *s, const struct ledger_note *note,
+static int take_note(struct ledger *l, const struct dsdn_state *s, const struct ledger_note *note,
                      struct dsdn_error *error)
 {
     const enum ledger_alert_kind kind = note->kind == NOTE_UNBALANCED ? ALERT_BOOKS
@@ -67,20 +66,20 @@ static int take_note(struct coordinator *c, const struct dsdn_state *s, const st
     struct ledger_alert alert = {.version = dsdn_head(s)->version, .next = dsdn_head(s)->sequence};
     memcpy(alert.batch_hash, dsdn_head(s)->batch_hash, 32);
     ledger_note_message(note, alert.message, sizeof alert.message);
-    if (c->host.has_state && note->kind != NOTE_STILL_BROKEN) tell(c, kind, alert.message);
-    if (ledger_alert_is_raised(c, kind, s)) return DSDN_OK;
-    c->ledger->alerts.list[kind] = alert;
-    return save(&c->ledger->alerts, error);
+    if (l->seq.host.has_state && note->kind != NOTE_STILL_BROKEN) tell(l, kind, alert.message);
+    if (ledger_alert_is_raised(l, kind, s)) return DSDN_OK;
+    l->alerts.list[kind] = alert;
+    return save(&l->alerts, error);
 }
 
-static int take_notes(struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+static int take_notes(struct ledger *l, const struct dsdn_state *s, struct dsdn_error *error)
 {
-    struct ledger_checks *checks = &c->ledger->alerts.checks;
+    struct ledger_checks *checks = &l->alerts.checks;
     int rc = DSDN_OK;
     for (uint64_t i = 0; !rc && i < checks->at.cnt; i++) {
         const struct ledger_note *note = &checks->notes[i];
         const bool is_superseded = note->kind == NOTE_STILL_BROKEN && i < checks->at.broken_first;
-        if (note->kind != NOTE_RULES && !is_superseded) rc = take_note(c, s, note, error);
+        if (note->kind != NOTE_RULES && !is_superseded) rc = take_note(l, s, note, error);
     }
     ledger_checks_trim(checks);
     return rc;
@@ -107,10 +106,9 @@ static void move_to(struct ledger_alerts *a, uint64_t next)
     a->next = next;
 }
 
-static const struct dsdn_genesis *genesis_for_invariants(const struct coordinator *c,
-                                                         const struct dsdn_engine *e)
+static const struct dsdn_genesis *genesis_for_invariants(const struct ledger *l, const struct dsdn_engine *e)
 {
-    return ledger_upgrade_hides_rules(c, e) ? NULL : &c->genesis;
+    return ledger_upgrade_hides_rules(l, e) ? NULL : &l->seq.genesis;
 }
 
 struct checking {
@@ -129,15 +127,15 @@ static void run_checks(void *checking)
                      : ledger_checks_state(k->checks, k->e, k->genesis, k->error);
 }
 
-static int check(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+static int check(struct ledger *l, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
                  struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT; /* `error` may be one that requests read */
-    struct checking k = {&c->ledger->alerts.checks, e, genesis_for_invariants(c, e), batch, &why, DSDN_OK};
+    struct checking k = {&l->alerts.checks, e, genesis_for_invariants(l, e), batch, &why, DSDN_OK};
     const struct dsdn_invariant *first = dsdn_engine_rules(e)->invariants;
     if (k.genesis && first && first->name &&
         k.checks->at.checked_next != dsdn_head(dsdn_engine_state(e))->sequence)
-        ledger_hand_over_scan(c, run_checks, &k);
+        ledger_hand_over_scan(l, run_checks, &k);
     else
         run_checks(&k);
     if (k.rc && error) *error = why;
@@ -145,52 +143,52 @@ static int check(struct coordinator *c, const struct dsdn_engine *e, const struc
 }
 
 /* One line for a batch, and no alert, since anybody can make a faulty rule fail, and sees the outcome. */
-static void tell_failed_events(const struct coordinator *c, const struct dsdn_state *s)
+static void tell_failed_events(const struct ledger *l, const struct dsdn_state *s)
 {
     char text[DSDN_RULE_FAULT_TEXT];
     uint32_t cnt, first = 0;
     const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
     while (first < cnt && faults[first].step != DSDN_STEP_EVENT) first++;
-    if (first == cnt || !c->host.has_state) return;
-    dsdn_line(c->lines, DSDN_WARN, "catalogue", "in batch %llu, %s. It was undone%s",
+    if (first == cnt || !l->seq.host.has_state) return;
+    dsdn_line(l->seq.lines, DSDN_WARN, "catalogue", "in batch %llu, %s. It was undone%s",
               (unsigned long long)(dsdn_head(s)->sequence - 1), dsdn_rule_fault_text(&faults[first], text),
               first + 1 < cnt ? ", and so were further failures" : "");
 }
 
-int ledger_alerts_batch(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+int ledger_alerts_batch(struct ledger *l, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
                         struct dsdn_error *error)
 {
-    struct ledger_alerts *a = &c->ledger->alerts;
+    struct ledger_alerts *a = &l->alerts;
     const struct dsdn_state *s = dsdn_engine_state(e);
     move_to(a, batch->batch.header.sequence);
     a->next++;
-    tell_failed_events(c, s);
+    tell_failed_events(l, s);
     int rc = forget_replaced(a, dsdn_head(s), error);
-    if (!rc) rc = check(c, e, batch, error);
-    return rc ? rc : take_notes(c, s, error);
+    if (!rc) rc = check(l, e, batch, error);
+    return rc ? rc : take_notes(l, s, error);
 }
 
-int ledger_alerts_turn(struct coordinator *c, struct dsdn_error *error)
+int ledger_alerts_turn(struct ledger *l, struct dsdn_error *error)
 {
-    struct ledger_alerts *a = &c->ledger->alerts;
-    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
+    struct ledger_alerts *a = &l->alerts;
+    const struct dsdn_engine *e = dsdn_follow_engine(l->seq.follow);
     const struct dsdn_state *s = dsdn_engine_state(e);
     const uint64_t begun = clock_ticks();
-    if (!c->host.has_state || begun < a->check_at) return DSDN_OK;
+    if (!l->seq.host.has_state || begun < a->check_at) return DSDN_OK;
     for (enum ledger_alert_kind kind = 0; kind < ALERT_KINDS; kind++)
-        if (!a->told[kind] && ledger_alert_is_raised(c, kind, s)) tell(c, kind, a->list[kind].message);
+        if (!a->told[kind] && ledger_alert_is_raised(l, kind, s)) tell(l, kind, a->list[kind].message);
     if (!a->told[ALERT_FAILURE] && has_kept_deadline(s))
-        tell(c, ALERT_FAILURE, "a deadline has failed, and waits for the next upgrade");
+        tell(l, ALERT_FAILURE, "a deadline has failed, and waits for the next upgrade");
     move_to(a, dsdn_head(s)->sequence);
-    const int rc = check(c, e, NULL, error);
+    const int rc = check(l, e, NULL, error);
     const uint64_t ended = clock_ticks();
     a->check_at = ended + PAUSE_PER_CHECK * (ended - begun);
-    return rc ? rc : take_notes(c, s, error);
+    return rc ? rc : take_notes(l, s, error);
 }
 
-void ledger_alerts_metrics(const struct coordinator *c, struct dsdn_text *t)
+void ledger_alerts_metrics(const struct ledger *l, struct dsdn_text *t)
 {
-    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(l->seq.follow));
     dsdn_text_format(
         t,
         "# TYPE dsdn_ledger_breach gauge\n"
@@ -200,6 +198,6 @@ void ledger_alerts_metrics(const struct coordinator *c, struct dsdn_text *t)
         "# TYPE dsdn_ledger_rule_failed gauge\n"
         "# HELP dsdn_ledger_rule_failed 1 if a deadline or migration has failed under the current rules\n"
         "dsdn_ledger_rule_failed %d\n",
-        ledger_alert_is_raised(c, ALERT_BOOKS, s), ledger_alert_is_raised(c, ALERT_INVARIANT, s),
-        ledger_alert_is_raised(c, ALERT_FAILURE, s) || has_kept_deadline(s));
+        ledger_alert_is_raised(l, ALERT_BOOKS, s), ledger_alert_is_raised(l, ALERT_INVARIANT, s),
+        ledger_alert_is_raised(l, ALERT_FAILURE, s) || has_kept_deadline(s));
 }

@@ -12,7 +12,7 @@
 
 #include <limits.h>
 
-struct coordinator;
+struct ledger;
 
 enum ledger_alert_kind { ALERT_BOOKS, ALERT_INVARIANT, ALERT_FAILURE, ALERT_KINDS };
 
@@ -31,17 +31,16 @@ struct ledger_alerts {
     char path[PATH_MAX];
 };
 
-int ledger_alerts_open(struct coordinator *c, struct dsdn_error *error);
+int ledger_alerts_open(struct ledger *l, struct dsdn_error *error);
 void ledger_alerts_close(struct ledger_alerts *alerts);
 
 /* For each batch of the log. */
-int ledger_alerts_batch(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+int ledger_alerts_batch(struct ledger *l, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
                         struct dsdn_error *error);
 /* Also checks the newest state when there is time, as `--verify --follow` does. */
-int ledger_alerts_turn(struct coordinator *c, struct dsdn_error *error);
+int ledger_alerts_turn(struct ledger *l, struct dsdn_error *error);
 
-bool ledger_alert_is_raised(const struct coordinator *c, enum ledger_alert_kind kind,
-                            const struct dsdn_state *s);
-void ledger_alerts_metrics(const struct coordinator *c, struct dsdn_text *t);
+bool ledger_alert_is_raised(const struct ledger *l, enum ledger_alert_kind kind, const struct dsdn_state *s);
+void ledger_alerts_metrics(const struct ledger *l, struct dsdn_text *t);
 
 #endif

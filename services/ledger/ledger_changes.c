@@ -18,16 +18,16 @@ static struct change_cursor cursor_at(const struct dsdn_state *s)
     return change_cursor_of(dsdn_head(s)->sequence, dsdn_head(s)->batch_hash);
 }
 
-struct change_cursor ledger_cursor(const struct coordinator *c)
+struct change_cursor ledger_cursor(const struct ledger *ledger)
 {
-    return cursor_at(host_state(&c->host));
+    return cursor_at(host_state(&ledger->seq.host));
 }
 
-int ledger_changes_open(struct coordinator *c, struct dsdn_error *error)
+int ledger_changes_open(struct ledger *ledger, struct dsdn_error *error)
 {
-    struct change_files *files = &c->ledger->changes.files;
+    struct change_files *files = &ledger->changes.files;
     *files = (struct change_files){.files_max = KEPT_BATCHES, .bytes_max = KEPT_BYTES};
-    if (snprintf(files->dir, sizeof files->dir, "%s/changes", c->options->host.data) >=
+    if (snprintf(files->dir, sizeof files->dir, "%s/changes", ledger->seq.options->host.data) >=
         (int)sizeof files->dir)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
     return change_files_open(files, error);
@@ -35,14 +35,14 @@ int ledger_changes_open(struct coordinator *c, struct dsdn_error *error)
 
 /* ---- storing ---- */
 
-static void tell_storing(struct coordinator *c, int rc, const struct dsdn_error *why)
+static void tell_storing(struct ledger *ledger, int rc, const struct dsdn_error *why)
 {
-    struct dsdn_trouble *storing = &c->ledger->changes.storing;
+    struct dsdn_trouble *storing = &ledger->changes.storing;
     if (rc)
-        dsdn_trouble_on(c->lines, storing, "changes", why->message,
+        dsdn_trouble_on(ledger->seq.lines, storing, "changes", why->message,
                         "check the disk; subscribers must read the rows again");
     else
-        dsdn_trouble_off(c->lines, storing, "changes");
+        dsdn_trouble_off(ledger->seq.lines, storing, "changes");
 }
 
 struct storing {
@@ -70,9 +70,9 @@ static void store_message(void *storing)
 }
 
 /* After a restart, the newest batches come again. */
-void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+void ledger_changes_add(struct ledger *ledger, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
-    struct ledger_changes *changes = &c->ledger->changes;
+    struct ledger_changes *changes = &ledger->changes;
     const struct change_cursor from =
         change_cursor_of(batch->batch.header.sequence, batch->batch.header.prev);
     struct storing s = {&changes->files, from,   cursor_at(dsdn_engine_state(e)), e, batch,
@@ -81,17 +81,17 @@ void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, cons
     if (change_files_find(s.files, from, &kept) && change_cursor_equal(kept.to, s.to)) return;
     changes->writing = &from;
     if (batch->batch.len >= LEDGER_SLICE_BYTES)
-        ledger_hand_over(c, store_message, &s);
+        ledger_hand_over(ledger, store_message, &s);
     else
         store_message(&s);
     changes->writing = NULL;
-    tell_storing(c, s.rc, &s.why);
+    tell_storing(ledger, s.rc, &s.why);
 }
 
 /* ---- listeners ---- */
 
 struct change_listener {
-    struct coordinator *coordinator;
+    struct ledger *ledger;
     struct change_listener *next, *previous;
     struct dsdn_request *request;
     struct change_cursor cursor; /* after the last message that was begun */
@@ -134,21 +134,22 @@ static enum outlook load_excerpt(struct change_listener *l)
     const struct selection_query query = ledger_selection_query(l->request);
     struct selection selection;
     const int rc =
-        ledger_read_selection(l->coordinator, l->request->values[TABLE_NAME].text, &query, &selection, NULL);
+        ledger_read_selection(l->ledger, l->request->values[TABLE_NAME].text, &query, &selection, NULL);
     return outlook_of(rc ? rc : change_message_excerpt(&l->file, &selection, &l->pieces, NULL));
 }
 
 static enum outlook load_message(struct change_listener *l)
 {
-    const struct coordinator *c = l->coordinator;
-    const struct change_files *files = &c->ledger->changes.files;
-    const struct change_cursor at = l->cursor, head = ledger_cursor(c);
+    const struct ledger *ledger = l->ledger;
+    const struct change_files *files = &ledger->changes.files;
+    const struct change_cursor at = l->cursor, head = ledger_cursor(ledger);
     struct change_message m;
-    const struct change_cursor *writing = c->ledger->changes.writing;
+    const struct change_cursor *writing = ledger->changes.writing;
     if (change_cursor_equal(at, head) || (writing && change_cursor_equal(at, *writing))) return WAITS;
     if (!change_files_find(files, at, &m)) return at.next > head.next ? AHEAD : GONE;
     const bool is_batch = m.to.next > at.next;
-    if (is_batch && m.to.next > (l->only_final ? dsdn_follow_final(c->follow) : head.next)) return WAITS;
+    if (is_batch && m.to.next > (l->only_final ? dsdn_follow_final(ledger->seq.follow) : head.next))
+        return WAITS;
     if (!change_file_map(files, &m, &l->file)) return NO_MEMORY;
     l->cursor = m.to;
     if (is_batch && l->selections.entries.root)
@@ -163,12 +164,12 @@ static enum outlook load_heartbeat(struct change_listener *l, bool is_first)
     struct dsdn_text *t = &l->heartbeat;
     char cursor[CURSOR_TEXT_CAP];
     l->heartbeat_due = false;
-    l->ends = !is_first && ledger_staleness(l->coordinator);
+    l->ends = !is_first && ledger_staleness(l->ledger);
     dsdn_text_init(t, LEDGER_STAMP_MAX + CURSOR_TEXT_CAP, 0);
     if (is_first) dsdn_text_format(t, "id: %s\n", change_cursor_text(l->cursor, cursor));
     dsdn_text_format(t, ": state ");
     dsdn_text_open(t, '{');
-    ledger_write_stamp(l->coordinator, t);
+    ledger_write_stamp(l->ledger, t);
     dsdn_text_close(t, '}');
     dsdn_text_put(t, "\n\n", 2);
     return t->failed ? NO_MEMORY : load_whole(l, (struct dsdn_view){(const uint8_t *)t->bytes, t->len});
@@ -196,7 +197,7 @@ static ssize_t read_changes(struct dsdn_request *r, uint64_t at, char *out, size
     size_t len = copy_pieces(l, out, cap);
     while (len < cap && l->selections.parts_left) {
         l->pieces.len = l->pieces_sent = 0;
-        if (change_selections_continue(&l->selections, l->coordinator, &l->file, &l->pieces))
+        if (change_selections_continue(&l->selections, l->ledger, &l->file, &l->pieces))
             return DSDN_STREAM_BREAK;
         len += copy_pieces(l, out + len, cap - len);
     }
@@ -217,7 +218,7 @@ static void wake(struct dsdn_request *r)
 static void on_gone(struct dsdn_request *r)
 {
     struct change_listener *l = r->state;
-    struct ledger_changes *changes = &l->coordinator->ledger->changes;
+    struct ledger_changes *changes = &l->ledger->changes;
     *(l->previous ? &l->previous->next : &changes->listeners) = l->next;
     if (l->next) l->next->previous = l->previous;
     changes->listener_cnt--;
@@ -243,11 +244,11 @@ static void join(struct ledger_changes *changes, struct change_listener *asked, 
 }
 
 /* The header comes first: a browser that reconnects sends it along with the original URL. */
-static bool read_cursor(const struct coordinator *c, struct dsdn_request *r, struct change_cursor *cursor)
+static bool read_cursor(const struct ledger *ledger, struct dsdn_request *r, struct change_cursor *cursor)
 {
     const char *text = dsdn_request_header(r, "Last-Event-ID");
     if (!text || !*text) text = r->values[CURSOR].text;
-    *cursor = text ? change_cursor_of(0, c->genesis.hash) : ledger_cursor(c);
+    *cursor = text ? change_cursor_of(0, ledger->seq.genesis.hash) : ledger_cursor(ledger);
     if (!text || strcmp(text, "0") == 0 || change_cursor_parse(text, cursor)) return true;
     dsdn_answer_error(r, 400, "PARAMETER", "cursor must be 0, or come from /changes, /rows, /row or /ledger");
     return false;
@@ -259,9 +260,9 @@ static int read_selections(struct change_listener *l, struct dsdn_error *error)
     const char *table = l->request->values[TABLE_NAME].text, *select = l->request->values[SELECT].text;
     struct selection s;
     if (!table && !selection_is_asked(&query))
-        return select ? change_selections_parse(&l->selections, l->coordinator, select, error) : DSDN_OK;
+        return select ? change_selections_parse(&l->selections, l->ledger, select, error) : DSDN_OK;
     if (select) return dsdn_fail(error, DSDN_E_USAGE, "select excludes table, index, prefix, from and to");
-    return change_selection_read(l->coordinator, table, &query, &s, error);
+    return change_selection_read(l->ledger, table, &query, &s, error);
 }
 
 static enum outlook try_first_message(struct change_listener copy)
@@ -273,35 +274,35 @@ static enum outlook try_first_message(struct change_listener copy)
 
 void ledger_serve_changes(void *self, struct dsdn_request *r)
 {
-    struct coordinator *c = self;
-    struct change_listener asked = {.coordinator = c, .request = r};
-    if (!read_cursor(c, r, &asked.cursor) || !ledger_read_flag(r, FINAL, &asked.only_final)) return;
+    struct ledger *ledger = self;
+    struct change_listener asked = {.ledger = ledger, .request = r};
+    if (!read_cursor(ledger, r, &asked.cursor) || !ledger_read_flag(r, FINAL, &asked.only_final)) return;
     struct dsdn_error why = DSDN_ERROR_INIT;
     const bool is_valid = !read_selections(&asked, &why);
     const enum outlook outlook = is_valid ? try_first_message(asked) : WAITS;
     if (!is_valid)
-        ledger_answer_failure(c, r, &why);
+        ledger_answer_failure(ledger, r, &why);
     else if (outlook == GONE)
         dsdn_answer_error(r, 410, "CURSOR_GONE", GONE_TEXT);
     else if (outlook == AHEAD)
         dsdn_answer_error(r, 503, "CURSOR_AHEAD", "this server's log has not reached the cursor");
-    else if (c->ledger->changes.listener_cnt >= dsdn_server_stats(r->server).connections_max / 2)
+    else if (ledger->changes.listener_cnt >= dsdn_server_stats(r->server).connections_max / 2)
         dsdn_answer_error(r, 503, "UNAVAILABLE", "subscribers have half of this server's connections");
     else
-        join(&c->ledger->changes, &asked, r);
+        join(&ledger->changes, &asked, r);
     change_selections_free(&asked.selections);
 }
 
-void ledger_changes_turn(struct coordinator *c)
+void ledger_changes_turn(struct ledger *ledger)
 {
-    struct ledger_changes *changes = &c->ledger->changes;
+    struct ledger_changes *changes = &ledger->changes;
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_follow_status log;
-    const bool stale = ledger_staleness(c) != NULL;
-    const uint64_t final = dsdn_follow_final(c->follow);
-    dsdn_follow_status(c->follow, &log);
+    const bool stale = ledger_staleness(ledger) != NULL;
+    const uint64_t final = dsdn_follow_final(ledger->seq.follow);
+    dsdn_follow_status(ledger->seq.follow, &log);
     if (log.rollbacks != changes->rollbacks) /* no batch may have taken the place of the others yet */
-        tell_storing(c, change_files_roll_back(&changes->files, ledger_cursor(c), &why), &why);
+        tell_storing(ledger, change_files_roll_back(&changes->files, ledger_cursor(ledger), &why), &why);
     else if (log.next == changes->next && final == changes->final && stale == changes->stale)
         return;
     changes->stale = stale;

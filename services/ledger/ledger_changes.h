@@ -12,7 +12,7 @@
 #include "services/ledger/change_files.h"
 #include "statemachine/engine.h"
 
-struct coordinator;
+struct ledger;
 
 struct ledger_changes {
     struct change_files files;
@@ -24,13 +24,12 @@ struct ledger_changes {
     bool stale;                      /* likewise */
 };
 
-int ledger_changes_open(struct coordinator *c, struct dsdn_error *error);
-void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e,
-                        const struct dsdn_prepared *batch);
-void ledger_changes_turn(struct coordinator *c);
+int ledger_changes_open(struct ledger *l, struct dsdn_error *error);
+void ledger_changes_add(struct ledger *l, const struct dsdn_engine *e, const struct dsdn_prepared *batch);
+void ledger_changes_turn(struct ledger *l);
 void ledger_serve_changes(void *self, struct dsdn_request *r);
 
 /* Of the newest state. */
-struct change_cursor ledger_cursor(const struct coordinator *c);
+struct change_cursor ledger_cursor(const struct ledger *l);
 
 #endif

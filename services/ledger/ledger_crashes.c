@@ -90,13 +90,13 @@ static void catch_signals(void)
     for (size_t i = 0; i < sizeof fatal / sizeof *fatal; i++) (void)sigaction(fatal[i], &action, NULL);
 }
 
-int ledger_crashes_open(struct coordinator *c, struct dsdn_error *error)
+int ledger_crashes_open(struct ledger *l, struct dsdn_error *error)
 {
     uint8_t *bytes;
     size_t len;
     char id[65] = "";
-    (void)snprintf(watch.path, sizeof watch.path, "%s/crashes", c->options->host.data);
-    memcpy(watch.record.module, ledger_module_hash(c->catalogue), 32);
+    (void)snprintf(watch.path, sizeof watch.path, "%s/crashes", l->seq.options->host.data);
+    memcpy(watch.record.module, ledger_module_hash(l->seq.catalogue), 32);
     catch_signals();
     if (access(watch.path, F_OK) != 0) return DSDN_OK;
     int rc = dsdn_io_read_file(&dsdn_io_system, watch.path, FILE_MAX, &bytes, &len, error);
@@ -105,11 +105,11 @@ int ledger_crashes_open(struct coordinator *c, struct dsdn_error *error)
     for (size_t i = 0; !rc && i < len / sizeof *crashes; i++) {
         if (!dsdn_equal32(crashes[i].module, watch.record.module)) continue;
         dsdn_hex_encode(crashes[i].transaction, 32, id);
-        rc = dsdn_pool_bar(c->pool, crashes[i].transaction, error);
+        rc = dsdn_pool_bar(l->seq.pool, crashes[i].transaction, error);
     }
     free(bytes);
     if (*id)
-        dsdn_line(c->lines, DSDN_WARN, "catalogue",
+        dsdn_line(l->seq.lines, DSDN_WARN, "catalogue",
                   "this module has crashed on transaction %s, which is dropped. To do: fix its reducer, "
                   "because others like it will crash it too",
                   id);

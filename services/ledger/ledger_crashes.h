@@ -7,10 +7,10 @@
 
 #include "statemachine/engine.h"
 
-struct coordinator;
+struct ledger;
 
-/* Bars the recorded transactions from the pool, and catches fatal signals.  A process has one such coordinator. */
-int ledger_crashes_open(struct coordinator *c, struct dsdn_error *error);
+/* Bars the recorded transactions from the pool, and catches fatal signals.  A process has one such ledger. */
+int ledger_crashes_open(struct ledger *l, struct dsdn_error *error);
 
 /* Reports and records a crash while the engine runs this batch, until it is called with NULL. */
 void ledger_crashes_watch(struct dsdn_engine *e, struct dsdn_prepared *batch);

@@ -1,7 +1,7 @@
 #include "services/ledger/ledger_history.h"
 
 #include "log/hash.h"
-#include "services/coordinator/coordinator.h"
+#include "services/ledger/ledger.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/replay.h"
 #include "statemachine/rules.h"
@@ -111,7 +111,7 @@ static int on_replayed(void *self, const struct dsdn_engine *e, const struct dsd
 }
 
 /* A log that was begun with --trusted-state has that state as a checkpoint. */
-static int skip_to(const struct coordinator *c, struct dsdn_store *store, uint64_t first,
+static int skip_to(const struct ledger *l, struct dsdn_store *store, uint64_t first,
                    struct dsdn_engine **e, struct dsdn_error *error)
 {
     const struct dsdn_engine_options engine = {.hash_seed = dsdn_engine_seed(*e), .fingerprint = true};
@@ -121,7 +121,7 @@ static int skip_to(const struct coordinator *c, struct dsdn_store *store, uint64
     char path[DSDN_CHECKPOINT_PATH];
     dsdn_engine_free(*e);
     *e = NULL;
-    if (!dsdn_checkpoint_nearest(c->catalogue, &restore, store, c->follow_dir, first, e, &info, path))
+    if (!dsdn_checkpoint_nearest(l->seq.catalogue, &restore, store, l->seq.follow_dir, first, e, &info, path))
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_CATALOGUE,
                      "this module cannot restore the state before batch %llu, where the log starts; start "
@@ -129,7 +129,7 @@ static int skip_to(const struct coordinator *c, struct dsdn_store *store, uint64
                      (unsigned long long)first);
 }
 
-static int replay_log(struct ledger_history *h, const struct coordinator *c, struct dsdn_engine **e,
+static int replay_log(struct ledger_history *h, const struct ledger *l, struct dsdn_engine **e,
                       struct dsdn_error *error)
 {
     const struct dsdn_replay_options options = {
@@ -137,10 +137,10 @@ static int replay_log(struct ledger_history *h, const struct coordinator *c, str
     struct dsdn_replay_result result;
     struct dsdn_source *source = NULL;
     struct dsdn_store *store;
-    int rc = dsdn_store_open(c->follow_dir, NULL, &store, NULL, error);
+    int rc = dsdn_store_open(l->seq.follow_dir, NULL, &store, NULL, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     rc = dsdn_store_source(store, &source, error);
-    if (!rc && source->first) rc = skip_to(c, store, source->first, e, error);
+    if (!rc && source->first) rc = skip_to(l, store, source->first, e, error);
     if (!rc) rc = dsdn_replay(*e, source, &options, &result, error);
     if (rc == DSDN_E_AGAIN && *e && !has_native_rules(*e)) rc = DSDN_OK;
     dsdn_source_close(source);
@@ -149,21 +149,21 @@ static int replay_log(struct ledger_history *h, const struct coordinator *c, str
 }
 
 /* These may be on Celestia already. */
-static int replay_signed(struct ledger_history *h, const struct coordinator *c, struct dsdn_engine *e,
+static int replay_signed(struct ledger_history *h, const struct ledger *l, struct dsdn_engine *e,
                          struct dsdn_error *error)
 {
     const struct dsdn_signer_options options = {
-        .io = &dsdn_io_system, .path = c->signer_path, .genesis = c->genesis.hash, .key = &c->key};
+        .io = &dsdn_io_system, .path = l->seq.signer_path, .genesis = l->seq.genesis.hash, .key = &l->seq.key};
     struct dsdn_signer_file *signer = NULL;
     struct dsdn_signer_report report;
     struct dsdn_prepared p = {0};
-    if (access(c->signer_path, F_OK) != 0) return DSDN_OK;
+    if (access(l->seq.signer_path, F_OK) != 0) return DSDN_OK;
     int rc = dsdn_signer_open(&options, &signer, &report, error);
     while (!rc) {
         const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(e));
         const struct dsdn_signed *batch = dsdn_signer_find(signer, head->sequence);
         if (!batch || !batch->bytes || !dsdn_equal32(batch->header.prev, head->batch_hash)) break;
-        rc = dsdn_prepare(&p, c->catalogue, dsdn_engine_seed(e), batch->bytes, batch->len, error);
+        rc = dsdn_prepare(&p, l->seq.catalogue, dsdn_engine_seed(e), batch->bytes, batch->len, error);
         if (!rc) rc = dsdn_engine_judge(e, &p, NULL, error);
         if (!rc) rc = dsdn_engine_apply(e, &p, error);
         if (!rc) rc = compare_batch(h, e, false, error);
@@ -173,41 +173,41 @@ static int replay_signed(struct ledger_history *h, const struct coordinator *c, 
     return rc;
 }
 
-static int replay_history(struct ledger_history *h, const struct coordinator *c, struct dsdn_engine **e,
+static int replay_history(struct ledger_history *h, const struct ledger *l, struct dsdn_engine **e,
                           struct dsdn_error *error)
 {
-    dsdn_line(c->lines, DSDN_INFO, "catalogue", "the module has changed; replaying the ledger's history with it");
-    int rc = replay_log(h, c, e, error);
+    dsdn_line(l->seq.lines, DSDN_INFO, "catalogue", "the module has changed; replaying the ledger's history with it");
+    int rc = replay_log(h, l, e, error);
     if (rc || !has_native_rules(*e)) return rc;
-    rc = replay_signed(h, c, *e, error);
-    if (!rc && dsdn_head(dsdn_engine_state(*e))->version == c->catalogue->version)
-        dsdn_line(c->lines, DSDN_WARN, "catalogue",
+    rc = replay_signed(h, l, *e, error);
+    if (!rc && dsdn_head(dsdn_engine_state(*e))->version == l->seq.catalogue->version)
+        dsdn_line(l->seq.lines, DSDN_WARN, "catalogue",
                   "the new module keeps all past results, but has the same .version. If it changes a rule, "
                   "raise that: verifiers with the previous module would otherwise compute another state");
     return rc;
 }
 
-static int check_module(struct ledger_history *h, const struct coordinator *c, bool replaces,
+static int check_module(struct ledger_history *h, const struct ledger *l, bool replaces,
                         struct dsdn_error *error)
 {
     struct dsdn_engine_options options = {.fingerprint = true};
     struct dsdn_engine *e = NULL;
     struct dsdn_roots roots;
     randombytes_buf(&options.hash_seed, sizeof options.hash_seed);
-    int rc = dsdn_engine_new(c->catalogue, &options, &e, error);
-    if (!rc) rc = dsdn_engine_genesis(e, c->genesis.bytes, c->genesis.len, error);
+    int rc = dsdn_engine_new(l->seq.catalogue, &options, &e, error);
+    if (!rc) rc = dsdn_engine_genesis(e, l->seq.genesis.bytes, l->seq.genesis.len, error);
     if (!rc) rc = dsdn_engine_root(e, 1, &roots, error);
     if (!rc) rc = compare(h, e, roots.state, true, error);
-    if (!rc && replaces && has_native_rules(e)) rc = replay_history(h, c, &e, error);
+    if (!rc && replaces && has_native_rules(e)) rc = replay_history(h, l, &e, error);
     dsdn_engine_free(e);
     return rc;
 }
 
-int ledger_history_open(struct ledger_history *h, const struct coordinator *c, struct dsdn_error *error)
+int ledger_history_open(struct ledger_history *h, const struct ledger *l, struct dsdn_error *error)
 {
-    const struct catalogue_module *module = catalogue_module(c->catalogue);
+    const struct catalogue_module *module = catalogue_module(l->seq.catalogue);
     uint8_t checked[RECORD_LEN];
-    (void)snprintf(h->path, sizeof h->path, "%s/" LEDGER_HISTORY_FILE, c->options->host.data);
+    (void)snprintf(h->path, sizeof h->path, "%s/" LEDGER_HISTORY_FILE, l->seq.options->host.data);
     /* The folder is synced when the journals are created beside it. */
     h->fd = open(h->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (h->fd < 0) return dsdn_fail_errno(error, errno, "opening %.250s", h->path);
@@ -216,7 +216,7 @@ int ledger_history_open(struct ledger_history *h, const struct coordinator *c, s
                             "another coordinator uses this data directory");
     int rc = read_record(h, MODULE_RECORD, checked, error);
     if (rc || !module || dsdn_equal32(checked, module->hash)) return rc;
-    rc = check_module(h, c, !dsdn_zero32(checked), error);
+    rc = check_module(h, l, !dsdn_zero32(checked), error);
     if (!rc) rc = write_record(h, MODULE_RECORD, module->hash, error);
     return rc ? rc : ledger_history_sync(h, error);
 }

@@ -12,7 +12,7 @@
 
 #define LEDGER_HISTORY_FILE "outcomes"
 
-struct coordinator;
+struct ledger;
 
 struct ledger_history {
     int fd; /* -1: not open */
@@ -22,7 +22,7 @@ struct ledger_history {
 
 /* If the module is not the one of the last run, replays the batches of native rules with it, also those
  * that are only signed.  CATALOGUE: it changes one of them. Call it before the log is opened, so that a wrong module leaves nothing behind. */
-int ledger_history_open(struct ledger_history *h, const struct coordinator *c, struct dsdn_error *error);
+int ledger_history_open(struct ledger_history *h, const struct ledger *l, struct dsdn_error *error);
 void ledger_history_close(struct ledger_history *h);
 
 /* Records the batch that the engine applied last.  CATALOGUE: it has a record with other results. */

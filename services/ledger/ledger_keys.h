@@ -11,7 +11,7 @@
 #include "log/da.h"
 #include "statemachine/engine.h"
 
-struct coordinator;
+struct ledger;
 
 enum ledger_role { LEDGER_ROLE_UNKNOWN, LEDGER_FOLLOWER, LEDGER_STANDBY, LEDGER_SEQUENCER };
 
@@ -24,16 +24,16 @@ struct ledger_keys {
 };
 
 /* Call it with every state of the log. */
-void ledger_keys_note(struct coordinator *c, const struct dsdn_state *s);
-void ledger_keys_saw(struct coordinator *c, const struct dsdn_da_height *height);
+void ledger_keys_note(struct ledger *l, const struct dsdn_state *s);
+void ledger_keys_saw(struct ledger *l, const struct dsdn_da_height *height);
 /* Fails if this process must end: its key was replaced and will not be the standby, or it cannot do what its
  * options ask. */
-int ledger_keys_turn(struct coordinator *c, struct dsdn_error *error);
+int ledger_keys_turn(struct ledger *l, struct dsdn_error *error);
 
 /* Fails if this process lacks the module that signing needs. */
-int ledger_keys_check_module(const struct coordinator *c, struct dsdn_error *error);
-bool ledger_keys_may_sign(const void *coordinator);
+int ledger_keys_check_module(const struct ledger *l, struct dsdn_error *error);
+bool ledger_keys_may_sign(const void *self);
 /* The key for a SequencerChanged in the batch after this state; NULL: none is due. */
-const uint8_t *ledger_keys_due(const struct coordinator *c, const struct dsdn_state *s);
+const uint8_t *ledger_keys_due(const struct ledger *l, const struct dsdn_state *s);
 
 #endif

@@ -10,42 +10,42 @@ enum { ROOT_AGAIN_MS = 2, STANDBY_TURNS = 3 };
 /* ---- serving ---- */
 
 /* Subscribers and the host learn of a rollback only at the end of the tick. */
-static bool may_serve(const struct coordinator *c)
+static bool may_serve(const struct ledger *l)
 {
     struct dsdn_follow_status log;
-    if (!c->host.has_state || !c->host.server || !c->host.jobs || c->ledger->failure.code) return false;
-    dsdn_follow_status(c->follow, &log);
-    return !log.halted && log.rollbacks == c->host.log.rollbacks;
+    if (!l->seq.host.has_state || !l->seq.host.server || !l->seq.host.jobs || l->failure.code) return false;
+    dsdn_follow_status(l->seq.follow, &log);
+    return !log.halted && log.rollbacks == l->seq.host.log.rollbacks;
 }
 
-static void serve(struct coordinator *c, bool waits)
+static void serve(struct ledger *l, bool waits)
 {
-    struct ledger_meanwhile *m = &c->ledger->meanwhile;
+    struct ledger_meanwhile *m = &l->meanwhile;
     assert(!m->is_serving);
     m->is_serving = m->is_long = true;
-    loop_turn(&c->host.loop, waits && !c->serve.queue.first);
-    if (c->serve.queue.first || ledger_journal(c)) {
-        (void)intake_judge(&c->serve.queue);
-        loop_turn(&c->host.loop, false); /* sends the responses */
+    loop_turn(&l->seq.host.loop, waits && !l->seq.serve.queue.first);
+    if (l->seq.serve.queue.first || ledger_journal(l)) {
+        (void)intake_judge(&l->seq.serve.queue);
+        loop_turn(&l->seq.host.loop, false); /* sends the responses */
     }
     m->is_serving = false;
     m->bytes = 0;
 }
 
-void ledger_pause(void *coordinator, size_t bytes)
+void ledger_pause(void *self, size_t bytes)
 {
-    struct coordinator *c = coordinator;
-    c->ledger->meanwhile.bytes += bytes;
-    if (c->ledger->meanwhile.bytes < LEDGER_SLICE_BYTES || !may_serve(c)) return;
-    serve(c, false);
+    struct ledger *l = self;
+    l->meanwhile.bytes += bytes;
+    if (l->meanwhile.bytes < LEDGER_SLICE_BYTES || !may_serve(l)) return;
+    serve(l, false);
     /* What has just run would otherwise wait for one more slice, although the standby answers sooner. */
-    const uint64_t record = ledger_journal(c) ? dsdn_batch_journal_end(ledger_journal(c)) : 0;
-    for (int turn = 0; turn < STANDBY_TURNS && ledger_preconfirm_awaits(c, record); turn++) serve(c, true);
+    const uint64_t record = ledger_journal(l) ? dsdn_batch_journal_end(ledger_journal(l)) : 0;
+    for (int turn = 0; turn < STANDBY_TURNS && ledger_preconfirm_awaits(l, record); turn++) serve(l, true);
 }
 
-void ledger_pause_again(struct coordinator *c)
+void ledger_pause_again(struct ledger *l)
 {
-    if (c->ledger->meanwhile.is_long) ledger_pause(c, LEDGER_SLICE_BYTES);
+    if (l->meanwhile.is_long) ledger_pause(l, LEDGER_SLICE_BYTES);
 }
 
 /* ---- handing over ---- */
@@ -78,30 +78,30 @@ static bool make_indexes(const struct dsdn_state *s)
     return !walk.scan;
 }
 
-void ledger_hand_over(struct coordinator *c, void (*step)(void *argument), void *argument)
+void ledger_hand_over(struct ledger *l, void (*step)(void *argument), void *argument)
 {
     struct job job = {{.run = on_run, .done = on_done}, step, argument, false};
-    if (!may_serve(c) || !make_indexes(host_state(&c->host))) {
+    if (!may_serve(l) || !make_indexes(host_state(&l->seq.host))) {
         step(argument);
         return;
     }
-    c->host.follower.lent = true;
-    workers_add(c->host.jobs, WORK_USER, &job.item);
+    l->seq.host.follower.lent = true;
+    workers_add(l->seq.host.jobs, WORK_USER, &job.item);
     while (!job.has_ended) {
-        serve(c, true);
-        workers_done(c->host.jobs);
+        serve(l, true);
+        workers_done(l->seq.host.jobs);
     }
-    c->host.follower.lent = false;
+    l->seq.host.follower.lent = false;
 }
 
-void ledger_hand_over_scan(void *coordinator, void (*step)(void *argument), void *argument)
+void ledger_hand_over_scan(void *self, void (*step)(void *argument), void *argument)
 {
-    struct coordinator *c = coordinator;
-    const struct dsdn_state *s = host_state(&c->host);
+    struct ledger *l = self;
+    const struct dsdn_state *s = host_state(&l->seq.host);
     uint64_t rows = 0;
     for (uint32_t i = 0; i < s->table_cnt; i++) rows += s->tables[i].live_cnt;
     if (rows > LEDGER_SLICE_ROWS)
-        ledger_hand_over(c, step, argument);
+        ledger_hand_over(l, step, argument);
     else
         step(argument);
 }
@@ -118,62 +118,63 @@ static bool root_takes_long(const struct dsdn_state *s)
 
 static void ask_again(struct dsdn_request *r)
 {
-    void *coordinator = r->state;
+    void *self = r->state;
     r->state = NULL;
-    r->route->answer(coordinator, r);
+    r->route->answer(self, r);
 }
 
-bool ledger_waits_for_root(struct coordinator *c, struct dsdn_request *r)
+bool ledger_waits_for_root(struct ledger *l, struct dsdn_request *r)
 {
-    struct ledger_meanwhile *m = &c->ledger->meanwhile;
-    if (!c->host.follower.lent && (m->has_no_root || !root_takes_long(host_state(&c->host)))) return false;
+    struct ledger_meanwhile *m = &l->meanwhile;
+    if (!l->seq.host.follower.lent && (m->has_no_root || !root_takes_long(host_state(&l->seq.host))))
+        return false;
     m->wants_root = true;
-    r->state = c;
+    r->state = l;
     dsdn_request_after(r, ROOT_AGAIN_MS, ask_again);
     return true;
 }
 
 /* After a failure, requests try for themselves, and so get the reason. */
-static void compute_root(void *coordinator)
+static void compute_root(void *self)
 {
-    const struct coordinator *c = coordinator;
+    struct ledger *l = self;
     struct dsdn_roots roots;
-    c->ledger->meanwhile.has_no_root = dsdn_engine_root(dsdn_follow_engine(c->follow), 1, &roots, NULL) != 0;
+    l->meanwhile.has_no_root = dsdn_engine_root(dsdn_follow_engine(l->seq.follow), 1, &roots, NULL) != 0;
 }
 
-void ledger_meanwhile_turn(struct coordinator *c)
+void ledger_meanwhile_turn(struct ledger *l)
 {
-    struct ledger_meanwhile *m = &c->ledger->meanwhile;
-    if (m->wants_root && root_takes_long(host_state(&c->host))) ledger_hand_over(c, compute_root, c);
+    struct ledger_meanwhile *m = &l->meanwhile;
+    if (m->wants_root && root_takes_long(host_state(&l->seq.host))) ledger_hand_over(l, compute_root, l);
     m->wants_root = m->is_long = false;
     m->bytes = 0;
-    c->host.busy |= c->serve.queue.first != NULL;
+    l->seq.host.busy |= l->seq.serve.queue.first != NULL;
 }
 
 /* ---- the follower ---- */
 
 /* The pool has verified every transaction that the publisher takes from it. */
-static bool has_signed(void *coordinator, uint64_t sequence, const uint8_t hash[32])
+static bool has_signed(void *self, uint64_t sequence, const uint8_t hash[32])
 {
-    const struct coordinator *c = coordinator;
-    const struct dsdn_signed *own = c->signer ? dsdn_signer_find(c->signer, sequence) : NULL;
+    const struct ledger *l = self;
+    const struct dsdn_signed *own = l->seq.signer ? dsdn_signer_find(l->seq.signer, sequence) : NULL;
     return own && dsdn_equal32(own->lock.hash, hash);
 }
 
 /* Every preconfirmation waits for the standby, which would otherwise not answer while it verifies the
  * sequencer's batches. */
-static void hand_over_signatures(void *coordinator, void (*step)(void *argument), void *argument)
+static void hand_over_signatures(void *self, void (*step)(void *argument), void *argument)
 {
-    struct coordinator *c = coordinator;
-    if (c->ledger->takeover.link.stream)
-        ledger_hand_over(c, step, argument);
+    struct ledger *l = self;
+    if (l->takeover.link.stream)
+        ledger_hand_over(l, step, argument);
     else
         step(argument);
 }
 
-void ledger_meanwhile_open(struct coordinator *c)
+void ledger_meanwhile_open(struct ledger *l)
 {
     static const struct dsdn_follow_owner owner = {has_signed, ledger_pause, ledger_hand_over_scan,
                                                    hand_over_signatures};
-    dsdn_follow_set_owner(c->follow, &owner, c);
+    dsdn_follow_set_owner(l->seq.follow, &owner, l);
 }

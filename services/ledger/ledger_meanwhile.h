@@ -17,7 +17,9 @@
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_MEANWHILE_H
 #define DSDN_SERVICES_LEDGER_LEDGER_MEANWHILE_H
 
-#include "services/coordinator/coordinator.h"
+#include "services/sequencer/sequencer.h"
+
+struct ledger;
 
 enum {
     LEDGER_SLICE_BYTES = 64 << 10, /* of transactions; any stage takes a few milliseconds for them */
@@ -33,21 +35,21 @@ struct ledger_meanwhile {
 };
 
 /* Tells the follower of this module.  The log must be open. */
-void ledger_meanwhile_open(struct coordinator *c);
+void ledger_meanwhile_open(struct ledger *l);
 /* Ends a tick, and computes the root if a request waits for it. */
-void ledger_meanwhile_turn(struct coordinator *c);
+void ledger_meanwhile_turn(struct ledger *l);
 
 /* Counts so many bytes of transactions as handled, and pauses if that completes a slice. */
-void ledger_pause(void *coordinator, size_t bytes);
+void ledger_pause(void *self, size_t bytes);
 /* Pauses between two stages of a tick, if that tick has paused before. */
-void ledger_pause_again(struct coordinator *c);
+void ledger_pause_again(struct ledger *l);
 /* Returns when step(argument) has ended.  The step must not change anything that a request reads. */
-void ledger_hand_over(struct coordinator *c, void (*step)(void *argument), void *argument);
+void ledger_hand_over(struct ledger *l, void (*step)(void *argument), void *argument);
 /* The same if the state is large, and otherwise a plain call. */
-void ledger_hand_over_scan(void *coordinator, void (*step)(void *argument), void *argument);
+void ledger_hand_over_scan(void *self, void (*step)(void *argument), void *argument);
 
 /* For a request that needs the state's root.  True: its handler is called again when that takes little time.
  */
-bool ledger_waits_for_root(struct coordinator *c, struct dsdn_request *r);
+bool ledger_waits_for_root(struct ledger *l, struct dsdn_request *r);
 
 #endif

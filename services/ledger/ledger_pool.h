@@ -6,7 +6,9 @@
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_POOL_H
 #define DSDN_SERVICES_LEDGER_LEDGER_POOL_H
 
-#include "services/coordinator/coordinator.h"
+#include "services/sequencer/sequencer.h"
+
+struct ledger;
 
 enum { LEDGER_COST_HOURS = 25 }; /* the present hour and the 24 before it */
 
@@ -22,9 +24,9 @@ struct ledger_pool {
 };
 
 /* The pool must be open. */
-int ledger_pool_open(struct coordinator *c, struct dsdn_error *error);
-void ledger_pool_count(void *coordinator, const struct dsdn_prepared *batch);
-int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error);
-void ledger_pool_metrics(const struct coordinator *c, struct dsdn_text *t);
+int ledger_pool_open(struct ledger *l, struct dsdn_error *error);
+void ledger_pool_count(void *self, const struct dsdn_prepared *batch);
+int ledger_pool_turn(struct ledger *l, struct dsdn_error *error);
+void ledger_pool_metrics(const struct ledger *l, struct dsdn_text *t);
 
 #endif

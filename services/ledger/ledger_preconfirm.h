@@ -23,7 +23,7 @@
 #include "net/server.h"
 #include "sinks/publish/open_batch.h"
 
-struct coordinator;
+struct ledger;
 
 struct ledger_preconfirm {
     struct dsdn_batch_journal *journal; /* NULL, as is the next: it is not used */
@@ -38,44 +38,43 @@ struct ledger_preconfirm {
 };
 
 /* Opens the journal if it is needed.  The publisher must exist. */
-int ledger_preconfirm_open(struct coordinator *c, struct dsdn_error *error);
+int ledger_preconfirm_open(struct ledger *l, struct dsdn_error *error);
 /* After the publisher has been freed. */
 void ledger_preconfirm_close(struct ledger_preconfirm *p);
 
 /* Opens or creates the journal, unless it is open.  The publisher must exist, and not have been stepped. */
-int ledger_journal_open(struct coordinator *c, struct dsdn_error *error);
+int ledger_journal_open(struct ledger *l, struct dsdn_error *error);
 /* NULL: it is not open. */
-struct dsdn_batch_journal *ledger_journal(const struct coordinator *c);
+struct dsdn_batch_journal *ledger_journal(const struct ledger *l);
 
 /* The code of the reason why none are given now; NULL: they are. */
-const char *ledger_no_preconfirmations(const struct coordinator *c);
+const char *ledger_no_preconfirmations(const struct ledger *l);
 
 /* The two steps of a turn.  They may run within a pause or a hand-over.  A failure ends the next tick. */
-void ledger_preconfirm_run(struct coordinator *c);
-void ledger_preconfirm_release(struct coordinator *c);
+void ledger_preconfirm_run(struct ledger *l);
+void ledger_preconfirm_release(struct ledger *l);
 /* Whether all that the pool has accepted is durable in the journal. */
-bool ledger_preconfirm_covers_pool(const struct coordinator *c);
+bool ledger_preconfirm_covers_pool(const struct ledger *l);
 /* Whether a record up to this number waits only for the standby. */
-bool ledger_preconfirm_awaits(const struct coordinator *c, uint64_t record);
+bool ledger_preconfirm_awaits(const struct ledger *l, uint64_t record);
 /* For each batch of the log, and at each tick. */
-void ledger_preconfirm_applied(struct coordinator *c, const struct dsdn_prepared *batch);
-int ledger_preconfirm_tick(struct coordinator *c, struct dsdn_error *error);
+void ledger_preconfirm_applied(struct ledger *l, const struct dsdn_prepared *batch);
+int ledger_preconfirm_tick(struct ledger *l, struct dsdn_error *error);
 
 /* Whether the transaction has a preconfirmation, or is about to get one. */
-bool ledger_preconfirm_holds(const struct coordinator *c, const uint8_t id[32]);
+bool ledger_preconfirm_holds(const struct ledger *l, const uint8_t id[32]);
 /* False: it has none yet.  `out` may be NULL. */
-bool ledger_preconfirmation(const struct coordinator *c, const uint8_t id[32],
-                            struct dsdn_preconfirmation *out);
+bool ledger_preconfirmation(const struct ledger *l, const uint8_t id[32], struct dsdn_preconfirmation *out);
 
 /* A nonce that none of the key's transactions on their way to Celestia exceeds. */
-uint64_t ledger_pending_nonce(const struct coordinator *c, const uint8_t author[32]);
+uint64_t ledger_pending_nonce(const struct ledger *l, const uint8_t author[32]);
 
 /* For a request that reads the preconfirmed state.  True: its handler is called again later. */
-bool ledger_waits_for_release(struct coordinator *c, struct dsdn_request *r);
+bool ledger_waits_for_release(struct ledger *l, struct dsdn_request *r);
 /* That state, if it can be read now; otherwise NULL. */
-struct dsdn_engine *ledger_preconfirmed_engine(const struct coordinator *c);
+struct dsdn_engine *ledger_preconfirmed_engine(const struct ledger *l);
 
-void ledger_preconfirm_status(const struct coordinator *c, struct dsdn_text *t);
-void ledger_preconfirm_metrics(const struct coordinator *c, struct dsdn_text *t);
+void ledger_preconfirm_status(const struct ledger *l, struct dsdn_text *t);
+void ledger_preconfirm_metrics(const struct ledger *l, struct dsdn_text *t);
 
 #endif

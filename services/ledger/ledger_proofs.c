@@ -81,11 +81,11 @@ static void answer_part(struct dsdn_request *r, struct file_part *part, const ch
     }
 }
 
-static void answer_empty_index(const struct coordinator *c, struct dsdn_request *r)
+static void answer_empty_index(const struct ledger *l, struct dsdn_request *r)
 {
     struct days_index index = {.cnt = 0};
     struct dsdn_buffer text = {0};
-    memcpy(index.genesis, c->genesis.hash, 32);
+    memcpy(index.genesis, l->seq.genesis.hash, 32);
     if (days_index_write(&index, &text, NULL))
         dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
     else
@@ -100,7 +100,7 @@ static void free_state(struct dsdn_request *r)
 
 void ledger_serve_days(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
+    const struct ledger *l = self;
     const char *name = r->values[0].text;
     if (strcmp(name, DAYS_GENESIS) == 0) {
         joining_genesis(self, r);
@@ -108,13 +108,13 @@ void ledger_serve_days(void *self, struct dsdn_request *r)
     }
     struct file_part *part = ledger_request_state(r, sizeof *part, free_state);
     if (!part) return;
-    (void)snprintf(part->path, sizeof part->path, "%s/days/%s", c->options->host.data, name);
+    (void)snprintf(part->path, sizeof part->path, "%s/days/%s", l->seq.options->host.data, name);
     if (stat(part->path, &part->file) == 0)
         answer_part(r, part, type_of(name));
     else if (errno != ENOENT)
         dsdn_answer_error(r, 503, "UNAVAILABLE", "the folder of days cannot be read");
     else if (strcmp(name, DAYS_INDEX) == 0)
-        answer_empty_index(c, r);
+        answer_empty_index(l, r);
     else
         dsdn_answer_error(r, 404, "NOT_FOUND", "the folder of days has no such file");
 }
@@ -123,8 +123,8 @@ void ledger_serve_days(void *self, struct dsdn_request *r)
 
 void ledger_serve_step(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    const struct dsdn_view step = heights_newest_step(c->host.follower.keeper->heights);
+    const struct ledger *l = self;
+    const struct dsdn_view step = heights_newest_step(l->seq.host.follower.keeper->heights);
     if (step.len)
         dsdn_answer(r, 200, BINARY, step.bytes, step.len);
     else
@@ -182,10 +182,10 @@ static void free_page(struct dsdn_request *r)
 
 void ledger_serve_proofs(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
+    const struct ledger *l = self;
     struct proof_page *p = ledger_request_state(r, sizeof *p, free_page);
     if (!p) return;
-    p->store = c->host.follower.keeper->proofs;
+    p->store = l->seq.host.follower.keeper->proofs;
     p->height = r->values[0].number;
     if (load_piece(p))
         dsdn_answer_stream(r, 200, BINARY, DSDN_STREAM_OPEN, read_page);

@@ -7,7 +7,7 @@
 
 #include "net/server.h"
 
-struct coordinator;
+struct ledger;
 
 /* Whether the request's path is a name that a folder of days can have. */
 bool ledger_asks_for_days(void *self, const struct dsdn_request *r);

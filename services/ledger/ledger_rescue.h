@@ -11,10 +11,10 @@
 
 #include <stdint.h>
 
-struct coordinator;
+struct ledger;
 
 /* Begins a submission if one is due.  `last` is the caller's memory of the previous one, and begins as
  * zeros. */
-int ledger_rescue(struct coordinator *c, uint8_t last[32], struct dsdn_error *error);
+int ledger_rescue(struct ledger *l, uint8_t last[32], struct dsdn_error *error);
 
 #endif

@@ -14,20 +14,20 @@ extern const char ledger_client_js[]; /* embedded by the build */
 
 /* ---- requests and responses ---- */
 
-bool ledger_has_its_rules(const struct coordinator *c, struct dsdn_request *r)
+bool ledger_has_its_rules(const struct ledger *l, struct dsdn_request *r)
 {
-    if (!ledger_upgrades(c)) return true; /* else a client would encode its events for the old rules */
+    if (!ledger_upgrades(l)) return true; /* else a client would encode its events for the old rules */
     dsdn_answer_error(r, 503, "UNAVAILABLE", "the sequencer is adopting new rules");
     return false;
 }
 
-void ledger_answer_failure(const struct coordinator *c, struct dsdn_request *r, const struct dsdn_error *why)
+void ledger_answer_failure(const struct ledger *l, struct dsdn_request *r, const struct dsdn_error *why)
 {
     if (why->code == DSDN_E_USAGE)
         dsdn_answer_error(r, 400, "PARAMETER", why->message);
     else if (why->code != DSDN_E_NOT_FOUND)
         dsdn_answer_error(r, 503, "UNAVAILABLE", why->message);
-    else if (ledger_has_its_rules(c, r)) /* the new ones may have it */
+    else if (ledger_has_its_rules(l, r)) /* the new ones may have it */
         dsdn_answer_error(r, 404, "NOT_FOUND", why->message);
 }
 
@@ -123,13 +123,13 @@ void ledger_end_answer(struct dsdn_request *r, struct dsdn_text *t)
 
 /* ---- transactions ---- */
 
-void ledger_write_outcome(const struct coordinator *c, struct dsdn_text *t, const struct outcome_row *row)
+void ledger_write_outcome(const struct ledger *l, struct dsdn_text *t, const struct outcome_row *row)
 {
     dsdn_text_member_u64(t, "sequence", row->sequence);
     dsdn_text_member_u64(t, "bundle", row->bundle);
     dsdn_text_member_u64(t, "rejected_events", row->rejected_cnt);
     if (!row->rejected_cnt) return;
-    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(dsdn_follow_engine(c->follow));
+    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(dsdn_follow_engine(l->seq.follow));
     const uint16_t code = DSDN_OUTCOME_CODE(row->outcome);
     dsdn_text_member_u64(t, "event", row->event);
     dsdn_text_member_string(
@@ -138,13 +138,13 @@ void ledger_write_outcome(const struct coordinator *c, struct dsdn_text *t, cons
 }
 
 /* The answers of one pass are mostly from one batch. */
-void ledger_write_included(const struct coordinator *c, struct dsdn_text *t, const struct outcome_row *row)
+void ledger_write_included(struct ledger *l, struct dsdn_text *t, const struct outcome_row *row)
 {
-    struct ledger_inclusion *last = &c->ledger->inclusion;
-    if (last->next != row->sequence + 1 || last->rollbacks != c->host.log.rollbacks)
-        *last = (struct ledger_inclusion){row->sequence + 1, c->host.log.rollbacks,
-                                          dsdn_follow_included_height(c->follow, row->sequence)};
-    ledger_write_outcome(c, t, row);
+    struct ledger_inclusion *last = &l->inclusion;
+    if (last->next != row->sequence + 1 || last->rollbacks != l->seq.host.log.rollbacks)
+        *last = (struct ledger_inclusion){row->sequence + 1, l->seq.host.log.rollbacks,
+                                          dsdn_follow_included_height(l->seq.follow, row->sequence)};
+    ledger_write_outcome(l, t, row);
     dsdn_text_key(t, "included_height");
     if (last->height)
         dsdn_text_u64(t, last->height);
@@ -152,17 +152,17 @@ void ledger_write_included(const struct coordinator *c, struct dsdn_text *t, con
         dsdn_text_null(t);
 }
 
-bool ledger_has_recent_outcome(const struct coordinator *c, const uint8_t id[32])
+bool ledger_has_recent_outcome(const struct ledger *l, const uint8_t id[32])
 {
-    const struct outcomes_view v = outcomes_view(c->ledger->outcomes);
+    const struct outcomes_view v = outcomes_view(l->outcomes);
     struct outcome_row row;
-    return ledger_preconfirm_holds(c, id) || (outcomes_find(&v, id, &row) && row.sequence >= dsdn_follow_settled(c->follow));
+    return ledger_preconfirm_holds(l, id) || (outcomes_find(&v, id, &row) && row.sequence >= dsdn_follow_settled(l->seq.follow));
 }
 
 void ledger_serve_transaction(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    const struct outcomes_view v = outcomes_view(c->ledger->outcomes);
+    struct ledger *l = self;
+    const struct outcomes_view v = outcomes_view(l->outcomes);
     struct outcome_row row;
     struct dsdn_text t;
     if (!outcomes_find(&v, r->values[0].id, &row)) {
@@ -171,9 +171,9 @@ void ledger_serve_transaction(void *self, struct dsdn_request *r)
         return;
     }
     ledger_begin_answer(&t);
-    ledger_write_stamp(c, &t);
+    ledger_write_stamp(l, &t);
     dsdn_text_member_string(&t, "state", row.sequence < v.final ? "final" : "included");
-    ledger_write_included(c, &t, &row);
+    ledger_write_included(l, &t, &row);
     ledger_end_answer(r, &t);
 }
 
@@ -192,19 +192,19 @@ static void write_keys(struct dsdn_text *t, const struct dsdn_sys_row_head *head
 
 void ledger_serve(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    uint64_t version = dsdn_head(host_state(&c->host))->version;
+    const struct ledger *l = self;
+    uint64_t version = dsdn_head(host_state(&l->seq.host))->version;
     char protocol[32];
     struct dsdn_text t;
-    if (!ledger_has_its_rules(c, r)) return;
+    if (!ledger_has_its_rules(l, r)) return;
     (void)snprintf(protocol, sizeof protocol, "%u.%u.%u", (uint16_t)(version >> 32),
                    (uint16_t)(version >> 16), (uint16_t)version);
     ledger_begin_answer(&t);
-    ledger_write_stamp(c, &t);
-    dsdn_text_member_string(&t, "catalogue", c->catalogue->name);
-    dsdn_text_member_hex(&t, "module", ledger_module_hash(dsdn_engine_catalogue(dsdn_follow_engine(c->follow))), 32);
+    ledger_write_stamp(l, &t);
+    dsdn_text_member_string(&t, "catalogue", l->seq.catalogue->name);
+    dsdn_text_member_hex(&t, "module", ledger_module_hash(dsdn_engine_catalogue(dsdn_follow_engine(l->seq.follow))), 32);
     dsdn_text_member_string(&t, "protocol", protocol);
-    write_keys(&t, dsdn_head(host_state(&c->host)));
+    write_keys(&t, dsdn_head(host_state(&l->seq.host)));
     ledger_end_answer(r, &t);
 }
 

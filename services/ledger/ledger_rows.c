@@ -13,7 +13,7 @@ enum { TABLE_NAME, KEY_TEXT, WITH_PROOF, LIMIT }; /* parameters of the routes */
 enum { PAGE_ROWS = 100, PAGE_ROWS_MAX = 1000, PAGE_BYTES = 256 << 10, KEY_TEXT_MAX = 8 * DSDN_KEY_MAX };
 
 struct lookup {
-    const struct coordinator *coordinator;
+    struct ledger *ledger;
     const struct dsdn_request *request;
     struct dsdn_engine *engine;
     const struct dsdn_table *table;
@@ -84,10 +84,10 @@ struct selection_query ledger_selection_query(const struct dsdn_request *r)
                                     dsdn_request_query(r, "from"), dsdn_request_query(r, "to")};
 }
 
-int ledger_read_selection(const struct coordinator *c, const char *table, const struct selection_query *query,
+int ledger_read_selection(const struct ledger *l, const char *table, const struct selection_query *query,
                           struct selection *s, struct dsdn_error *error)
 {
-    const struct dsdn_table *found = find_table(dsdn_follow_engine(c->follow), table, error);
+    const struct dsdn_table *found = find_table(dsdn_follow_engine(l->seq.follow), table, error);
     return found ? selection_parse(found, query, s, error) : DSDN_E_NOT_FOUND;
 }
 
@@ -107,14 +107,14 @@ static bool asks_for(const struct dsdn_request *r, const char *state)
 }
 
 /* The table on Celestia stands for the preconfirmed one, whose size cannot be read while a batch runs. */
-bool ledger_reads_preconfirmed(const struct coordinator *c, const struct dsdn_request *r)
+bool ledger_reads_preconfirmed(const struct ledger *l, const struct dsdn_request *r)
 {
-    const struct page *page = &c->ledger->pages[r->route - c->ledger->routes];
+    const struct page *page = &l->pages[r->route - l->routes];
     const bool is_page = page->route.answer == ledger_serve_rows;
     if ((!is_page && page->route.answer != ledger_serve_row) || !asks_for(r, "preconfirmed")) return false;
     if (!is_page || dsdn_request_query(r, "index")) return true;
     const struct dsdn_table *table =
-        find_table(dsdn_follow_engine(c->follow), r->values[TABLE_NAME].text, NULL);
+        find_table(dsdn_follow_engine(l->seq.follow), r->values[TABLE_NAME].text, NULL);
     return table && table->live_cnt <= LEDGER_SLICE_ROWS;
 }
 
@@ -128,23 +128,23 @@ static int check_state(const struct lookup *q, struct dsdn_error *error)
                      : DSDN_OK;
 }
 
-static void serve(const struct coordinator *c, struct dsdn_request *r,
+static void serve(struct ledger *l, struct dsdn_request *r,
                   int (*write)(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error))
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct dsdn_engine *preconfirmed = c->ledger->reads_from;
-    struct lookup q = {.coordinator = c,
+    struct dsdn_engine *preconfirmed = l->reads_from;
+    struct lookup q = {.ledger = l,
                        .request = r,
-                       .engine = preconfirmed ? preconfirmed : dsdn_follow_engine(c->follow),
+                       .engine = preconfirmed ? preconfirmed : dsdn_follow_engine(l->seq.follow),
                        .is_preconfirmed = preconfirmed != NULL};
     struct dsdn_text t;
     q.table = find_table(q.engine, r->values[TABLE_NAME].text, &why);
     if (!ledger_read_flag(r, WITH_PROOF, &q.proves)) return;
     ledger_begin_answer(&t);
-    ledger_write_stamp_of(c, preconfirmed, &t);
+    ledger_write_stamp_of(l, preconfirmed, &t);
     if (!q.table || check_state(&q, &why) || write_root(&t, &q, &why) || write(&t, &q, &why)) {
         dsdn_text_free(&t);
-        ledger_answer_failure(c, r, &why);
+        ledger_answer_failure(l, r, &why);
     } else {
         ledger_end_answer(r, &t);
     }
@@ -174,11 +174,10 @@ void ledger_forget_orders(struct ledger *l)
     }
 }
 
-static int sort_table(const struct coordinator *c, const struct dsdn_table *table, struct dsdn_error *error)
+static int sort_table(struct ledger *l, const struct dsdn_table *table, struct dsdn_error *error)
 {
-    struct ledger *l = c->ledger;
     struct dsdn_follow_status log;
-    dsdn_follow_status(c->follow, &log);
+    dsdn_follow_status(l->seq.follow, &log);
     if (log.next != l->orders_next || log.rollbacks != l->orders_rollbacks) ledger_forget_orders(l);
     l->orders_next = log.next;
     l->orders_rollbacks = log.rollbacks;
@@ -237,11 +236,10 @@ static int write_page(struct dsdn_text *t, const struct lookup *q, struct dsdn_e
     if (!rc && after) rc = parse_after(&s, values[KEY_TEXT].text, after, error);
     if (!rc && s.order == ORDER_BY_KEY)
         rc = q->is_preconfirmed ? dsdn_table_sorted(q->table, &own_order, error)
-                                : sort_table(q->coordinator, q->table, error);
+                                : sort_table(q->ledger, q->table, error);
     if (rc) return rc;
-    if (selection_walk_begin(
-            &walk, &s, q->is_preconfirmed ? own_order : q->coordinator->ledger->orders[q->table->number],
-            after))
+    if (selection_walk_begin(&walk, &s, q->is_preconfirmed ? own_order : q->ledger->orders[q->table->number],
+                             after))
         rc = write_rows(t, q, &walk, limit, error);
     else
         rc = dsdn_fail(error, DSDN_E_USAGE, "after lies outside prefix, from and to");

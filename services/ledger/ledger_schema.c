@@ -12,15 +12,15 @@ static const char *const form_names[] = {
     [DSDN_FORM_AMOUNT] = "amount",  [DSDN_FORM_TEXT] = "text",       [DSDN_FORM_BYTES] = "bytes",
     [DSDN_FORM_HASHES] = "hashes",  [DSDN_FORM_RECORDS] = "records"};
 
-static const struct dsdn_catalogue *catalogue_of(const struct coordinator *c)
+static const struct dsdn_catalogue *catalogue_of(const struct ledger *l)
 {
-    return dsdn_engine_catalogue(dsdn_follow_engine(c->follow));
+    return dsdn_engine_catalogue(dsdn_follow_engine(l->seq.follow));
 }
 
-const struct dsdn_event_desc *ledger_builtin(const struct coordinator *c, const struct dsdn_state *s,
+const struct dsdn_event_desc *ledger_builtin(const struct ledger *l, const struct dsdn_state *s,
                                              uint16_t type)
 {
-    const struct dsdn_catalogue *catalogue = catalogue_of(c);
+    const struct dsdn_catalogue *catalogue = catalogue_of(l);
     const int event = dsdn_event_find(catalogue->events, type);
     return event >= 0 && dsdn_rules_recorded(catalogue, s) ? &catalogue->events->events[event] : NULL;
 }
@@ -85,9 +85,9 @@ static void write_event(struct dsdn_text *t, const struct dsdn_event_desc *e, ui
     dsdn_text_close(t, '}');
 }
 
-static void write_events(struct dsdn_text *t, const struct coordinator *c, const struct dsdn_state *s)
+static void write_events(struct dsdn_text *t, const struct ledger *l, const struct dsdn_state *s)
 {
-    const struct dsdn_event_table *table = catalogue_of(c)->events;
+    const struct dsdn_event_table *table = catalogue_of(l)->events;
     const uint64_t protocol = dsdn_head(s)->version;
     open_list(t, "events");
     for (const struct dsdn_event_desc *e = table->events; e < table->events + table->event_cnt; e++) {
@@ -95,7 +95,7 @@ static void write_events(struct dsdn_text *t, const struct coordinator *c, const
         if (is_signed && e->since <= protocol && e->type != DSDN_TYPE_ATOMIC) write_event(t, e, protocol);
     }
     dsdn_text_close(t, ']');
-    const struct dsdn_event_desc *marker = ledger_builtin(c, s, DSDN_TYPE_ATOMIC);
+    const struct dsdn_event_desc *marker = ledger_builtin(l, s, DSDN_TYPE_ATOMIC);
     dsdn_text_key(t, "atomic");
     if (marker)
         write_event(t, marker, protocol);
@@ -152,19 +152,19 @@ static void write_codes(struct dsdn_text *t, const struct dsdn_catalogue *catalo
 
 void ledger_serve_schema(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct ledger *l = self;
+    const struct dsdn_state *s = host_state(&l->seq.host);
     struct dsdn_text t;
-    if (!ledger_has_its_rules(c, r)) return;
+    if (!ledger_has_its_rules(l, r)) return;
     ledger_begin_answer(&t);
-    ledger_write_stamp(c, &t);
-    dsdn_text_member_string(&t, "catalogue", catalogue_of(c)->name);
+    ledger_write_stamp(l, &t);
+    dsdn_text_member_string(&t, "catalogue", catalogue_of(l)->name);
     ledger_write_rules(&t, s);
-    write_events(&t, c, s);
+    write_events(&t, l, s);
     open_list(&t, "tables");
     for (uint32_t i = 0; i < s->table_cnt; i++)
         if (ledger_is_own_table(s, i)) write_table(&t, s->tables[i].desc);
     dsdn_text_close(&t, ']');
-    write_codes(&t, catalogue_of(c));
+    write_codes(&t, catalogue_of(l));
     ledger_end_answer(r, &t);
 }

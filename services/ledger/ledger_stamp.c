@@ -8,11 +8,11 @@
 
 enum { OLD_BLOCKS_S = 300, API_VERSION = 2 };
 
-const char *ledger_staleness(const struct coordinator *c)
+const char *ledger_staleness(const struct ledger *l)
 {
-    const struct host *h = &c->host;
-    const char *unread = c->ledger->unread;
-    const bool signs = c->ledger->keys.role == LEDGER_SEQUENCER;
+    const struct host *h = &l->seq.host;
+    const char *unread = l->unread;
+    const bool signs = l->keys.role == LEDGER_SEQUENCER;
     const bool is_only_writer = signs && dsdn_zero32(dsdn_head(host_state(h))->next_authority);
     const bool stands_still = unread && strcmp(unread, "NO_NEW_BLOCKS") == 0;
     const bool reads_old_blocks = h->health.clock.on && h->health.clock_ahead_s > OLD_BLOCKS_S;
@@ -53,28 +53,28 @@ static void write_position(struct dsdn_text *t, const struct dsdn_engine *precon
     dsdn_text_close(t, '}');
 }
 
-void ledger_write_stamp_of(const struct coordinator *c, const struct dsdn_engine *preconfirmed,
+void ledger_write_stamp_of(const struct ledger *l, const struct dsdn_engine *preconfirmed,
                            struct dsdn_text *t)
 {
-    const struct change_cursor cursor = ledger_cursor(c);
+    const struct change_cursor cursor = ledger_cursor(l);
     char text[CURSOR_TEXT_CAP];
     struct dsdn_follow_status log;
-    dsdn_follow_status(c->follow, &log);
-    dsdn_text_member_hex(t, "genesis", c->genesis.hash, 32);
+    dsdn_follow_status(l->seq.follow, &log);
+    dsdn_text_member_hex(t, "genesis", l->seq.genesis.hash, 32);
     dsdn_text_member_string(t, "cursor", change_cursor_text(cursor, text));
     dsdn_text_member_u64(t, "next", cursor.next);
-    dsdn_text_member_u64(t, "final", dsdn_follow_final(c->follow));
+    dsdn_text_member_u64(t, "final", dsdn_follow_final(l->seq.follow));
     dsdn_text_member_u64(t, "height", log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete);
     dsdn_text_member_u64(t, "now_ms", now_ms(&log));
     dsdn_text_member_u64(t, "api", API_VERSION);
     write_position(t, preconfirmed);
-    write_reason(t, "no_preconfirmations", ledger_no_preconfirmations(c));
-    write_reason(t, "stale", ledger_staleness(c));
+    write_reason(t, "no_preconfirmations", ledger_no_preconfirmations(l));
+    write_reason(t, "stale", ledger_staleness(l));
 }
 
-void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t)
+void ledger_write_stamp(const struct ledger *l, struct dsdn_text *t)
 {
-    ledger_write_stamp_of(c, NULL, t);
+    ledger_write_stamp_of(l, NULL, t);
 }
 
 static bool asks_for_proof(const struct dsdn_request *r)
@@ -87,17 +87,17 @@ static bool asks_for_proof(const struct dsdn_request *r)
 
 void ledger_serve_stamped(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    const struct page *page = &c->ledger->pages[r->route - c->ledger->routes];
-    const bool reads_preconfirmed = ledger_reads_preconfirmed(c, r);
+    struct ledger *l = self;
+    const struct page *page = &l->pages[r->route - l->routes];
+    const bool reads_preconfirmed = ledger_reads_preconfirmed(l, r);
     struct dsdn_text t;
     if (reads_preconfirmed ? ledger_waits_for_release(self, r)
                            : asks_for_proof(r) && ledger_waits_for_root(self, r))
         return;
-    c->ledger->reads_from = reads_preconfirmed ? ledger_preconfirmed_engine(c) : NULL;
+    l->reads_from = reads_preconfirmed ? ledger_preconfirmed_engine(l) : NULL;
     dsdn_text_init(&t, LEDGER_STAMP_MAX, 0);
     dsdn_text_open(&t, '{');
-    ledger_write_stamp_of(c, c->ledger->reads_from, &t);
+    ledger_write_stamp_of(l, l->reads_from, &t);
     dsdn_text_close(&t, '}');
     if (t.failed) {
         dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");

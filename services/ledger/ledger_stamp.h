@@ -7,18 +7,18 @@
 
 #include "net/server.h"
 
-struct coordinator;
+struct ledger;
 struct dsdn_engine;
 
 enum { LEDGER_STAMP_MAX = 640 }; /* bytes of JSON */
 
 /* Why the log may have batches that this server does not know; NULL: it is current. */
-const char *ledger_staleness(const struct coordinator *c);
+const char *ledger_staleness(const struct ledger *l);
 
 /* Writes its members into an open object, for an answer from Celestia's state. */
-void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t);
+void ledger_write_stamp(const struct ledger *l, struct dsdn_text *t);
 /* The same for one from this preconfirmed state, unless that is NULL. */
-void ledger_write_stamp_of(const struct coordinator *c, const struct dsdn_engine *preconfirmed,
+void ledger_write_stamp_of(const struct ledger *l, const struct dsdn_engine *preconfirmed,
                            struct dsdn_text *t);
 
 /* The handler of all routes for clients.  It adds the header, and calls the handler of the route's page. */

@@ -12,7 +12,7 @@
 #include "net/lines.h"
 #include "services/ledger/ledger_link.h"
 
-struct coordinator;
+struct ledger;
 
 /* How far one link has come.  Numbers are those of records, and times are by clock_ticks. */
 struct ledger_standby_progress {
@@ -35,19 +35,19 @@ struct ledger_standby {
     struct dsdn_trouble trouble;
 };
 
-int ledger_standby_open(struct coordinator *c, struct dsdn_error *error);
+int ledger_standby_open(struct ledger *l, struct dsdn_error *error);
 void ledger_standby_close(struct ledger_standby *s);
-void ledger_standby_turn(struct coordinator *c);
+void ledger_standby_turn(struct ledger *l);
 
 /* Sends the journal's new records at once, without waiting.  Call it before syncing them here, so that the
  * two syncs overlap. */
-void ledger_standby_send(struct coordinator *c);
+void ledger_standby_send(struct ledger *l);
 /* False unless the standby that the log names has caught up, and answers promptly.  It has then synced all
  * records up to *number.  Acknowledgements arrive whenever the loop turns. */
-bool ledger_standby_synced(const struct coordinator *c, uint64_t *number);
+bool ledger_standby_synced(const struct ledger *l, uint64_t *number);
 
 /* These describe the link at either end, if the options ask for one. */
-void ledger_standby_status(const struct coordinator *c, struct dsdn_text *t);
-void ledger_standby_metrics(const struct coordinator *c, struct dsdn_text *t);
+void ledger_standby_status(const struct ledger *l, struct dsdn_text *t);
+void ledger_standby_metrics(const struct ledger *l, struct dsdn_text *t);
 
 #endif

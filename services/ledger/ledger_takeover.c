@@ -20,26 +20,26 @@ static const struct dsdn_small_file stance_file = {.what = "the standby's record
 
 #define TAKES_OVER "the standby has begun to take over"
 
-static const struct dsdn_sys_row_head *head_of(const struct coordinator *c)
+static const struct dsdn_sys_row_head *head_of(const struct ledger *l)
 {
-    return dsdn_head(host_state(&c->host));
+    return dsdn_head(host_state(&l->seq.host));
 }
 
 /* ---- the stance ---- */
 
-static const char *stance_path(const struct coordinator *c, char path[PATH_MAX])
+static const char *stance_path(const struct ledger *l, char path[PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX, "%s/stance", c->options->host.data);
+    (void)snprintf(path, PATH_MAX, "%s/stance", l->seq.options->host.data);
     return path;
 }
 
-static int load_stance(struct coordinator *c, struct dsdn_error *error)
+static int load_stance(struct ledger *l, struct dsdn_error *error)
 {
-    struct ledger_takeover *t = &c->ledger->takeover;
+    struct ledger_takeover *t = &l->takeover;
     char path[PATH_MAX];
     uint8_t bytes[STANCE_LEN];
     const int rc =
-        dsdn_small_file_read_into(&dsdn_io_system, &stance_file, stance_path(c, path), bytes, error);
+        dsdn_small_file_read_into(&dsdn_io_system, &stance_file, stance_path(l, path), bytes, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     if (bytes[AT_STANCE] > LEDGER_STANCE_REFUSING) return dsdn_small_file_damaged(&stance_file, path, error);
     t->stance.epoch = dsdn_load64(bytes);
@@ -49,111 +49,110 @@ static int load_stance(struct coordinator *c, struct dsdn_error *error)
                                error); /* its writer may have died before it synced the name */
 }
 
-enum ledger_stance ledger_takeover_stance(const struct coordinator *c, uint64_t epoch)
+enum ledger_stance ledger_takeover_stance(const struct ledger *l, uint64_t epoch)
 {
-    const struct ledger_takeover *t = &c->ledger->takeover;
-    return t->stance.epoch == epoch && dsdn_equal32(t->stance.key, c->key.public_key) ? t->stance.value
-                                                                                      : LEDGER_STANCE_NEW;
+    const struct ledger_takeover *t = &l->takeover;
+    return t->stance.epoch == epoch && dsdn_equal32(t->stance.key, l->seq.key.public_key) ? t->stance.value
+                                                                                          : LEDGER_STANCE_NEW;
 }
 
-static int raise_stance(struct coordinator *c, enum ledger_stance stance, struct dsdn_error *error)
+static int raise_stance(struct ledger *l, enum ledger_stance stance, struct dsdn_error *error)
 {
-    struct ledger_takeover *t = &c->ledger->takeover;
-    const uint64_t epoch = head_of(c)->next_epoch;
+    struct ledger_takeover *t = &l->takeover;
+    const uint64_t epoch = head_of(l)->next_epoch;
     char path[PATH_MAX];
     uint8_t bytes[STANCE_LEN];
-    if (stance <= ledger_takeover_stance(c, epoch)) return DSDN_OK;
+    if (stance <= ledger_takeover_stance(l, epoch)) return DSDN_OK;
     dsdn_store64(bytes, epoch);
-    memcpy(bytes + AT_KEY, c->key.public_key, 32);
+    memcpy(bytes + AT_KEY, l->seq.key.public_key, 32);
     bytes[AT_STANCE] = (uint8_t)stance;
-    const int rc = dsdn_small_file_write(&dsdn_io_system, &stance_file, stance_path(c, path), bytes,
+    const int rc = dsdn_small_file_write(&dsdn_io_system, &stance_file, stance_path(l, path), bytes,
                                          sizeof bytes, error);
     if (rc) return rc;
     t->stance.epoch = epoch;
-    memcpy(t->stance.key, c->key.public_key, 32);
+    memcpy(t->stance.key, l->seq.key.public_key, 32);
     t->stance.value = stance;
     return DSDN_OK;
 }
 
 /* ---- acknowledging ---- */
 
-static bool is_sequencer(const struct coordinator *c, const struct connection_remote *remote)
+static bool is_sequencer(const struct ledger *l, const struct connection_remote *remote)
 {
-    return dsdn_equal32(remote->key, head_of(c)->authority);
+    return dsdn_equal32(remote->key, head_of(l)->authority);
 }
 
 /* Why nothing may be acknowledged now, in words for the sequencer's operator; NULL: it may. */
-static const char *refusal(const struct coordinator *c)
+static const char *refusal(const struct ledger *l)
 {
-    const struct dsdn_sys_row_head *head = head_of(c);
-    if (c->ledger->failure.code) return "the standby is stopping";
-    if (!c->host.has_state) return "the standby has not read the log yet";
-    if (!is_sequencer(c, mux_link_remote(c->ledger->takeover.link.mux))) return "this key was replaced";
-    if (!dsdn_equal32(head->next_authority, c->key.public_key))
+    const struct dsdn_sys_row_head *head = head_of(l);
+    if (l->failure.code) return "the standby is stopping";
+    if (!l->seq.host.has_state) return "the standby has not read the log yet";
+    if (!is_sequencer(l, mux_link_remote(l->takeover.link.mux))) return "this key was replaced";
+    if (!dsdn_equal32(head->next_authority, l->seq.key.public_key))
         return "the standby has not read that it is named";
-    if (c->options->take_over == head->next_epoch ||
-        ledger_takeover_stance(c, head->next_epoch) == LEDGER_STANCE_REFUSING)
+    if (l->seq.options->take_over == head->next_epoch ||
+        ledger_takeover_stance(l, head->next_epoch) == LEDGER_STANCE_REFUSING)
         return TAKES_OVER;
     /* As a former sequencer.  Its lock would keep it from posting the promised batches for those places. */
-    if (dsdn_signer_end(c->signer) > head->sequence)
+    if (dsdn_signer_end(l->seq.signer) > head->sequence)
         return "the standby has signed batches that the log has not passed yet";
     return NULL;
 }
 
 /* Ends the link if it must not be served any more. */
-static bool still_serves(struct coordinator *c)
+static bool still_serves(struct ledger *l)
 {
-    const char *why = refusal(c);
-    if (why) ledger_link_end(&c->ledger->takeover.link, why);
+    const char *why = refusal(l);
+    if (why) ledger_link_end(&l->takeover.link, why);
     return !why;
 }
 
 /* After a failure of the disk, only a new process knows what is on it. */
-static void give_up(struct coordinator *c, const struct dsdn_error *why)
+static void give_up(struct ledger *l, const struct dsdn_error *why)
 {
     const bool is_refusal =
         why->code == DSDN_E_MALFORMED || why->code == DSDN_E_CHAIN || why->code == DSDN_E_TOO_LARGE;
-    if (!is_refusal) c->ledger->failure = *why;
-    ledger_link_end(&c->ledger->takeover.link,
-                    is_refusal ? why->message : "the standby cannot write to its disk");
+    if (!is_refusal) l->failure = *why;
+    ledger_link_end(&l->takeover.link, is_refusal ? why->message : "the standby cannot write to its disk");
 }
 
 static void on_record(void *self, struct dsdn_view record)
 {
-    struct coordinator *c = self;
+    struct ledger *l = self;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (still_serves(c) && dsdn_batch_journal_add(ledger_journal(c), record, &why)) give_up(c, &why);
+    if (still_serves(l) && dsdn_batch_journal_add(ledger_journal(l), record, &why)) give_up(l, &why);
 }
 
 static void on_mark(void *self, uint64_t mark)
 {
-    struct coordinator *c = self;
-    struct ledger_takeover *t = &c->ledger->takeover;
+    struct ledger *l = self;
+    struct ledger_takeover *t = &l->takeover;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (!still_serves(c)) return;
-    assert(t->epoch != head_of(c)->next_epoch);
+    if (!still_serves(l)) return;
+    assert(t->epoch != head_of(l)->next_epoch);
     t->silence_ms = 0;
-    if (raise_stance(c, LEDGER_STANCE_SERVING, &why) || dsdn_batch_journal_sync(ledger_journal(c), &why))
-        give_up(c, &why);
+    if (raise_stance(l, LEDGER_STANCE_SERVING, &why) || dsdn_batch_journal_sync(ledger_journal(l), &why))
+        give_up(l, &why);
     else
         ledger_link_put_mark(&t->link, mark);
 }
 
 static void on_ended(void *self, const char *why)
 {
-    const struct coordinator *c = self;
-    dsdn_line(c->lines, DSDN_DEBUG, "standby", "the link to the sequencer has ended: %s", why);
+    const struct ledger *l = self;
+    dsdn_line(l->seq.lines, DSDN_DEBUG, "standby", "the link to the sequencer has ended: %s", why);
 }
 
 static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head,
                       size_t head_len)
 {
     struct ledger_link *link = self;
-    struct coordinator *c = link->self;
+    struct ledger *l = link->self;
     uint8_t expected[LEDGER_LINK_HEAD_LEN];
-    ledger_link_head(c->genesis.hash, head_of(c)->next_epoch, expected);
+    ledger_link_head(l->seq.genesis.hash, head_of(l)->next_epoch, expected);
     ledger_link_attach(link, stream);
-    if (!still_serves(c)) return;
+    if (!still_serves(l)) return;
     if (kind != LEDGER_LINK_KIND || head_len != sizeof expected ||
         memcmp(head, expected, sizeof expected) != 0)
         ledger_link_end(link, "the standby is of another ledger or epoch");
@@ -163,10 +162,10 @@ static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const
 
 static void on_connection(void *self, struct connection *connection)
 {
-    struct coordinator *c = self;
-    struct ledger_link *link = &c->ledger->takeover.link;
-    const struct mux_link_options options = ledger_link_options(link, &c->host.loop.uv, on_stream);
-    if (!is_sequencer(c, connection_remote(connection))) {
+    struct ledger *l = self;
+    struct ledger_link *link = &l->takeover.link;
+    const struct mux_link_options options = ledger_link_options(link, &l->seq.host.loop.uv, on_stream);
+    if (!is_sequencer(l, connection_remote(connection))) {
         connection_close(connection);
         return;
     }
@@ -176,20 +175,21 @@ static void on_connection(void *self, struct connection *connection)
 
 /* ---- taking over ---- */
 
-void ledger_takeover_applied(struct coordinator *c, uint64_t sequence)
+void ledger_takeover_applied(struct ledger *l, uint64_t sequence)
 {
-    struct ledger_takeover *t = &c->ledger->takeover;
+    struct ledger_takeover *t = &l->takeover;
     struct dsdn_journal_batch known;
-    if (t->listener && !dsdn_batch_journal_find(ledger_journal(c), sequence, &known)) t->silence_ms = 0;
+    if (t->listener && !dsdn_batch_journal_find(ledger_journal(l), sequence, &known)) t->silence_ms = 0;
 }
 
 /* A pause of this process adds only a little, because the sequencer's rounds may be waiting unread. */
-static bool has_waited_enough(struct coordinator *c, enum ledger_stance stance)
+static bool has_waited_enough(struct ledger *l, enum ledger_stance stance)
 {
-    struct ledger_takeover *t = &c->ledger->takeover;
-    const uint64_t limit_ms = 1000 * c->options->take_over_after_s, passed_ms = clock_ticks() - t->turn_ms;
+    struct ledger_takeover *t = &l->takeover;
+    const uint64_t limit_ms = 1000 * l->seq.options->take_over_after_s,
+                   passed_ms = clock_ticks() - t->turn_ms;
     t->turn_ms += passed_ms;
-    if (stance == LEDGER_STANCE_NEW || ledger_staleness(c) || c->host.phase == HOST_STALLED)
+    if (stance == LEDGER_STANCE_NEW || ledger_staleness(l) || l->seq.host.phase == HOST_STALLED)
         t->silence_ms = 0;
     else
         t->silence_ms += passed_ms < limit_ms / 4 ? passed_ms : limit_ms / 4;
@@ -197,78 +197,79 @@ static bool has_waited_enough(struct coordinator *c, enum ledger_stance stance)
 }
 
 /* A process that lacks the rules would exit instead of signing. */
-static bool is_fit(struct coordinator *c)
+static bool is_fit(struct ledger *l)
 {
-    struct ledger_takeover *t = &c->ledger->takeover;
+    struct ledger_takeover *t = &l->takeover;
     struct dsdn_error why = DSDN_ERROR_INIT;
     char text[sizeof t->unfit.message];
-    if (!ledger_keys_check_module(c, &why)) {
-        dsdn_trouble_off(c->lines, &t->unfit, "standby");
+    if (!ledger_keys_check_module(l, &why)) {
+        dsdn_trouble_off(l->seq.lines, &t->unfit, "standby");
         return true;
     }
     (void)snprintf(text, sizeof text, "this standby cannot take over by itself: %.300s", why.message);
-    dsdn_trouble_on(c->lines, &t->unfit, "standby", text,
+    dsdn_trouble_on(l->seq.lines, &t->unfit, "standby", text,
                     "restart it with the newest module, or without --catalogue");
     return false;
 }
 
-static bool is_due(struct coordinator *c, enum ledger_stance stance)
+static bool is_due(struct ledger *l, enum ledger_stance stance)
 {
-    if (c->options->take_over == head_of(c)->next_epoch) return true;
-    return c->options->take_over_after_s && is_fit(c) &&
-           (stance == LEDGER_STANCE_REFUSING || has_waited_enough(c, stance));
+    if (l->seq.options->take_over == head_of(l)->next_epoch) return true;
+    return l->seq.options->take_over_after_s && is_fit(l) &&
+           (stance == LEDGER_STANCE_REFUSING || has_waited_enough(l, stance));
 }
 
-static int begin(struct coordinator *c, struct dsdn_error *error)
+static int begin(struct ledger *l, struct dsdn_error *error)
 {
-    struct ledger_takeover *t = &c->ledger->takeover;
-    int rc = ledger_keys_check_module(c, error);
-    if (!rc) rc = raise_stance(c, LEDGER_STANCE_REFUSING, error);
+    struct ledger_takeover *t = &l->takeover;
+    int rc = ledger_keys_check_module(l, error);
+    if (!rc) rc = raise_stance(l, LEDGER_STANCE_REFUSING, error);
     if (rc) return rc;
     ledger_link_end(&t->link, TAKES_OVER);
-    t->epoch = head_of(c)->next_epoch;
-    if (t->silence_ms && t->silence_ms >= 1000 * c->options->take_over_after_s)
-        dsdn_line(c->lines, DSDN_WARN, "sequencer", "the sequencer has been silent for %" PRIu64 " s",
+    t->epoch = head_of(l)->next_epoch;
+    if (t->silence_ms && t->silence_ms >= 1000 * l->seq.options->take_over_after_s)
+        dsdn_line(l->seq.lines, DSDN_WARN, "sequencer", "the sequencer has been silent for %" PRIu64 " s",
                   t->silence_ms / 1000);
-    dsdn_line(c->lines, DSDN_INFO, "sequencer", "taking over as the sequencer of epoch %" PRIu64, t->epoch);
+    dsdn_line(l->seq.lines, DSDN_INFO, "sequencer", "taking over as the sequencer of epoch %" PRIu64,
+              t->epoch);
     return DSDN_OK;
 }
 
-int ledger_takeover_turn(struct coordinator *c, struct dsdn_error *error)
+int ledger_takeover_turn(struct ledger *l, struct dsdn_error *error)
 {
-    struct ledger_takeover *t = &c->ledger->takeover;
-    const enum ledger_stance stance = ledger_takeover_stance(c, head_of(c)->next_epoch);
-    if (c->ledger->keys.role != LEDGER_STANDBY || t->epoch == head_of(c)->next_epoch) {
+    struct ledger_takeover *t = &l->takeover;
+    const enum ledger_stance stance = ledger_takeover_stance(l, head_of(l)->next_epoch);
+    if (l->keys.role != LEDGER_STANDBY || t->epoch == head_of(l)->next_epoch) {
         t->silence_ms = 0;
         return DSDN_OK;
     }
-    if (is_due(c, stance)) return begin(c, error);
+    if (is_due(l, stance)) return begin(l, error);
     if (stance == LEDGER_STANCE_REFUSING && !t->refusing.on)
-        dsdn_trouble_on(c->lines, &t->refusing, "standby",
+        dsdn_trouble_on(l->seq.lines, &t->refusing, "standby",
                         "this standby has begun a takeover, so the sequencer can give no preconfirmations",
                         "finish it with --take-over, or give the standby a new key");
-    return ledger_rescue(c, t->rescued, error);
+    return ledger_rescue(l, t->rescued, error);
 }
 
 /* ---- opening ---- */
 
-int ledger_takeover_open(struct coordinator *c, struct dsdn_error *error)
+int ledger_takeover_open(struct ledger *l, struct dsdn_error *error)
 {
     static const struct ledger_link_use use = {on_record, on_mark, on_ended};
-    struct ledger_takeover *t = &c->ledger->takeover;
-    const struct coordinator_options *o = c->options;
-    t->link = (struct ledger_link){.use = &use, .self = c};
+    struct ledger_takeover *t = &l->takeover;
+    const struct coordinator_options *o = l->seq.options;
+    t->link = (struct ledger_link){.use = &use, .self = l};
     if (o->take_over_after_s && !o->standby_listen)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--take-over-after needs --standby-listen, where the standby hears the sequencer");
-    int rc = load_stance(c, error);
+    int rc = load_stance(l, error);
     if (rc || !o->standby_listen) return rc;
-    rc = ledger_journal_open(c, error);
-    if (!rc) rc = identity_new(&c->key, IDENTITY_NO_EXPIRY, &t->identity, error);
+    rc = ledger_journal_open(l, error);
+    if (!rc) rc = identity_new(&l->seq.key, IDENTITY_NO_EXPIRY, &t->identity, error);
     const struct listener_options options = {
-        .loop = &c->host.loop.uv, .address = o->standby_listen, .identity = t->identity};
+        .loop = &l->seq.host.loop.uv, .address = o->standby_listen, .identity = t->identity};
     if (!rc) rc = listener_open(&options, &t->listener, error);
-    if (!rc) listener_handle(t->listener, CONNECTION_SERVICE, on_connection, c);
+    if (!rc) listener_handle(t->listener, CONNECTION_SERVICE, on_connection, l);
     return rc;
 }
 

@@ -22,7 +22,7 @@
 #include "net/lines.h"
 #include "services/ledger/ledger_link.h"
 
-struct coordinator;
+struct ledger;
 
 enum ledger_stance { LEDGER_STANCE_NEW, LEDGER_STANCE_SERVING, LEDGER_STANCE_REFUSING };
 
@@ -42,14 +42,14 @@ struct ledger_takeover {
     struct dsdn_trouble refusing, unfit;
 };
 
-int ledger_takeover_open(struct coordinator *c, struct dsdn_error *error);
+int ledger_takeover_open(struct ledger *l, struct dsdn_error *error);
 void ledger_takeover_close(struct ledger_takeover *t);
 /* Call it for each batch of the log, before the journal forgets it. */
-void ledger_takeover_applied(struct coordinator *c, uint64_t sequence);
+void ledger_takeover_applied(struct ledger *l, uint64_t sequence);
 /* Call it after the role is known, and before the publisher's step. */
-int ledger_takeover_turn(struct coordinator *c, struct dsdn_error *error);
+int ledger_takeover_turn(struct ledger *l, struct dsdn_error *error);
 
 /* The stance of this key as the standby that would begin that epoch. */
-enum ledger_stance ledger_takeover_stance(const struct coordinator *c, uint64_t epoch);
+enum ledger_stance ledger_takeover_stance(const struct ledger *l, uint64_t epoch);
 
 #endif

@@ -1,8 +1,7 @@
 #include "services/ledger/ledger_upgrade.h"
 
 #include "log/choice.h"
-#include "services/ledger/ledger_alerts.h"
-#include "services/ledger/ledger_crashes.h"
+#include "services/ledger/ledger.h"
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/undo.h"
@@ -10,44 +9,43 @@
 
 #include <unistd.h>
 
-bool ledger_upgrade_wanted(const struct coordinator *c, const struct dsdn_state *s)
+bool ledger_upgrade_wanted(const struct ledger *l, const struct dsdn_state *s)
 {
     uint64_t version = dsdn_head(s)->version;
-    bool awaits_first = version == DSDN_RULES(0) && dsdn_rules_recorded(c->catalogue, s);
-    return (c->options->upgrade || awaits_first) && version < c->catalogue->version;
+    bool awaits_first = version == DSDN_RULES(0) && dsdn_rules_recorded(l->seq.catalogue, s);
+    return (l->seq.options->upgrade || awaits_first) && version < l->seq.catalogue->version;
 }
 
-bool ledger_upgrade_due(const struct coordinator *c, const struct dsdn_state *s)
+bool ledger_upgrade_due(const struct ledger *l, const struct dsdn_state *s)
 {
-    return ledger_upgrade_wanted(c, s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt;
+    return ledger_upgrade_wanted(l, s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt;
 }
 
-bool ledger_upgrade_hides_rules(const struct coordinator *c, const struct dsdn_engine *e)
+bool ledger_upgrade_hides_rules(const struct ledger *l, const struct dsdn_engine *e)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
-    return ledger_upgrade_wanted(c, s) && dsdn_engine_rules(e)->version > dsdn_head(s)->version;
+    return ledger_upgrade_wanted(l, s) && dsdn_engine_rules(e)->version > dsdn_head(s)->version;
 }
 
 size_t ledger_upgrade_room(void *self, const struct dsdn_state *s)
 {
-    const struct coordinator *c = self;
-    return DSDN_LEDGER_BUNDLE_MAX + (ledger_upgrade_due(c, s) ? c->catalogue->rules->module.len : 0);
+    const struct ledger *l = self;
+    return DSDN_LEDGER_BUNDLE_MAX + (ledger_upgrade_due(l, s) ? l->seq.catalogue->rules->module.len : 0);
 }
 
-static bool becomes_strict(const struct coordinator *c)
+static bool becomes_strict(const struct ledger *l)
 {
-    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
-    return c->catalogue->strict_since &&
+    const struct dsdn_engine *e = dsdn_follow_engine(l->seq.follow);
+    return l->seq.catalogue->strict_since &&
            !dsdn_is_strict(dsdn_engine_rules(e), dsdn_head(dsdn_engine_state(e))->version);
 }
 
-int ledger_upgrade_add(const struct coordinator *c, struct dsdn_batch_builder *builder,
-                       struct dsdn_error *error)
+int ledger_upgrade_add(const struct ledger *l, struct dsdn_batch_builder *builder, struct dsdn_error *error)
 {
     struct dsdn_buffer payload = {0};
-    int rc = dsdn_rules_encode(c->catalogue, &payload, error);
+    int rc = dsdn_rules_encode(l->seq.catalogue, &payload, error);
     if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
-    if (!rc && becomes_strict(c))
+    if (!rc && becomes_strict(l))
         rc = dsdn_batch_builder_event(builder, DSDN_TYPE_STRICT_ANNOUNCED, 1, (const uint8_t[]){0}, 1, error);
     if (!rc)
         rc = dsdn_batch_builder_event(builder, DSDN_TYPE_RULES_PUBLISHED, 1, payload.bytes,
@@ -92,50 +90,49 @@ static int keep_enumerations(const struct dsdn_catalogue *older, const struct ds
     return rc;
 }
 
-static int check_publishing(struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+static int check_publishing(struct ledger *l, const struct dsdn_state *s, struct dsdn_error *error)
 {
-    const struct dsdn_rules *own = c->catalogue->rules;
-    const struct dsdn_rules_record next = {DSDN_RULES_NUMBER(c->catalogue->version), own->identity,
+    const struct dsdn_rules *own = l->seq.catalogue->rules;
+    const struct dsdn_rules_record next = {DSDN_RULES_NUMBER(l->seq.catalogue->version), own->identity,
                                            (uint32_t)own->module.len, own->module.bytes};
-    if (DSDN_BATCH_FIXED_LEN + ledger_upgrade_room(c, s) > (uint64_t)DSDN_SETTING(s, batch_max))
+    if (DSDN_BATCH_FIXED_LEN + ledger_upgrade_room(l, s) > (uint64_t)DSDN_SETTING(s, batch_max))
         return dsdn_fail(
             error, DSDN_E_CATALOGUE,
             "the module has %u bytes, which do not fit in a batch: this ledger's batch_max is %lld",
             next.size, (long long)DSDN_SETTING(s, batch_max));
-    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
+    const struct dsdn_engine *e = dsdn_follow_engine(l->seq.follow);
     int rc = dsdn_rules_check_next(e, dsdn_head(s)->version, &next, error);
-    return rc ? rc : keep_enumerations(dsdn_engine_rules(e), c->catalogue, error);
+    return rc ? rc : keep_enumerations(dsdn_engine_rules(e), l->seq.catalogue, error);
 }
 
-int ledger_upgrade_check(struct coordinator *c, struct dsdn_error *error)
+int ledger_upgrade_check(struct ledger *l, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = host_state(&c->host);
+    const struct dsdn_state *s = host_state(&l->seq.host);
     struct dsdn_rules_record record;
-    if (!c->host.has_state || !c->catalogue->rules) return DSDN_OK;
-    if (dsdn_rules_find(s, DSDN_RULES_NUMBER(c->catalogue->version), &record))
-        return dsdn_rules_match(c->catalogue, &record, error);
-    return ledger_upgrade_due(c, s) ? check_publishing(c, s, error) : DSDN_OK;
+    if (!l->seq.host.has_state || !l->seq.catalogue->rules) return DSDN_OK;
+    if (dsdn_rules_find(s, DSDN_RULES_NUMBER(l->seq.catalogue->version), &record))
+        return dsdn_rules_match(l->seq.catalogue, &record, error);
+    return ledger_upgrade_due(l, s) ? check_publishing(l, s, error) : DSDN_OK;
 }
 
 /* ---- trying the migrations ---- */
 
-static int copy_engine(const struct coordinator *c, struct dsdn_engine *e, struct dsdn_engine **copy,
+static int copy_engine(const struct ledger *l, struct dsdn_engine *e, struct dsdn_engine **copy,
                        struct dsdn_error *error)
 {
     const struct dsdn_engine_options engine = {.hash_seed = dsdn_engine_seed(e)};
     const struct dsdn_checkpoint_options restore = {.engine = &engine, .skip_verify = true};
-    const struct dsdn_view genesis = {c->genesis.bytes, c->genesis.len};
-    int rc = dsdn_checkpoint_write(e, genesis, 1, &dsdn_io_system, c->scratch_path, NULL, error);
+    const struct dsdn_view genesis = {l->seq.genesis.bytes, l->seq.genesis.len};
+    int rc = dsdn_checkpoint_write(e, genesis, 1, &dsdn_io_system, l->seq.scratch_path, NULL, error);
     if (!rc)
-        rc = dsdn_checkpoint_restore(c->catalogue, &restore, &dsdn_io_system, c->scratch_path, copy, NULL,
-                                     error);
-    (void)unlink(c->scratch_path);
+        rc = dsdn_checkpoint_restore(l->seq.catalogue, &restore, &dsdn_io_system, l->seq.scratch_path, copy,
+                                     NULL, error);
+    (void)unlink(l->seq.scratch_path);
     return rc;
 }
 
-static int check_empty_batch(const struct coordinator *c, struct dsdn_engine *e,
-                             const struct dsdn_batch *last, struct ledger_checks *checks,
-                             struct dsdn_error *error)
+static int check_empty_batch(const struct ledger *l, struct dsdn_engine *e, const struct dsdn_batch *last,
+                             struct ledger_checks *checks, struct dsdn_error *error)
 {
     struct dsdn_header header = last->header;
     struct dsdn_prepared prepared = {0};
@@ -149,7 +146,7 @@ static int check_empty_batch(const struct coordinator *c, struct dsdn_engine *e,
         rc = dsdn_prepare(&prepared, dsdn_engine_catalogue(e), dsdn_engine_seed(e), batch.bytes, batch.len,
                           error);
     if (!rc) rc = ledger_crashes_apply(e, &prepared, error);
-    if (!rc) rc = ledger_checks_batch(checks, e, &c->genesis, &prepared, error);
+    if (!rc) rc = ledger_checks_batch(checks, e, &l->seq.genesis, &prepared, error);
     dsdn_prepared_free(&prepared);
     dsdn_batch_builder_free(builder);
     return rc;
@@ -183,16 +180,16 @@ static int refuse_breach(const struct ledger_note *breach, bool knows_old_breach
         (unsigned)breach->rules, breach->name, breach->text, advice);
 }
 
-int ledger_upgrade_try(const struct coordinator *c, struct dsdn_engine *e,
-                       const struct dsdn_batch *publishing, struct dsdn_error *error)
+int ledger_upgrade_try(const struct ledger *l, struct dsdn_engine *e, const struct dsdn_batch *publishing,
+                       struct dsdn_error *error)
 {
     struct dsdn_engine *copy = NULL;
     struct ledger_checks checks = {0};
     const bool knows_old_breaches =
-        !ledger_upgrade_hides_rules(c, e) || ledger_alert_is_raised(c, ALERT_INVARIANT, dsdn_engine_state(e));
-    int rc = ledger_checks_begin(&checks, e, knows_old_breaches ? &c->genesis : NULL, error);
-    if (!rc) rc = copy_engine(c, e, &copy, error);
-    if (!rc) rc = check_empty_batch(c, copy, publishing, &checks, error);
+        !ledger_upgrade_hides_rules(l, e) || ledger_alert_is_raised(l, ALERT_INVARIANT, dsdn_engine_state(e));
+    int rc = ledger_checks_begin(&checks, e, knows_old_breaches ? &l->seq.genesis : NULL, error);
+    if (!rc) rc = copy_engine(l, e, &copy, error);
+    if (!rc) rc = check_empty_batch(l, copy, publishing, &checks, error);
     if (!rc) rc = check_migrated(dsdn_engine_state(copy), error);
     for (uint64_t i = checks.at.inherited_cnt; !rc && i < checks.at.cnt; i++)
         if (ledger_note_is_breach(&checks.notes[i]))
@@ -206,10 +203,10 @@ int ledger_upgrade_try(const struct coordinator *c, struct dsdn_engine *e,
 
 void ledger_serve_module(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    const struct dsdn_catalogue *rules = dsdn_engine_rules(dsdn_follow_engine(c->follow));
+    const struct ledger *l = self;
+    const struct dsdn_catalogue *rules = dsdn_engine_rules(dsdn_follow_engine(l->seq.follow));
     struct dsdn_text t;
-    if (ledger_upgrade_wanted(c, host_state(&c->host))) rules = c->catalogue;
+    if (ledger_upgrade_wanted(l, host_state(&l->seq.host))) rules = l->seq.catalogue;
     if (!rules->rules || !rules->rules->module.len) {
         dsdn_answer_error(r, 404, "NOT_FOUND", "this ledger has native rules");
         return;

@@ -26,7 +26,7 @@ struct waiter {
 
 /* A request, and then its response. */
 struct waiting_request {
-    struct coordinator *coordinator;
+    struct ledger *ledger;
     struct dsdn_request *request;
     struct waiting_request *next, *previous;
     bool is_open;
@@ -57,7 +57,7 @@ struct waiting_request {
 
 static struct ledger_waiting *waiting_of(const struct waiting_request *s)
 {
-    return &s->coordinator->ledger->waiting;
+    return &s->ledger->waiting;
 }
 
 static size_t waiter_cnt(const struct waiting_request *s)
@@ -117,7 +117,7 @@ static bool write_answer(struct waiting_request *s, const struct waiter *w, enum
     const uint8_t *id = w->terms.id;
     if (fate == FATE_FINAL || (fate == FATE_INCLUDED && w->goal != GOAL_FINAL)) {
         begin_line(t, id, fate == FATE_FINAL ? "final" : "included");
-        ledger_write_included(s->coordinator, t, row);
+        ledger_write_included(s->ledger, t, row);
         end_line(t);
     } else if (fate == FATE_NEVER_NONCE_USED) {
         write_verdict(t, id, "never", "NONCE_USED",
@@ -139,12 +139,12 @@ static bool write_preconfirmation(struct waiting_request *s, struct waiter *w)
 {
     struct dsdn_text *t = &s->lines;
     struct dsdn_preconfirmation p;
-    if (!w->wants_preconfirmation || !ledger_preconfirmation(s->coordinator, w->terms.id, &p)) return false;
+    if (!w->wants_preconfirmation || !ledger_preconfirmation(s->ledger, w->terms.id, &p)) return false;
     struct outcome_row row = {.sequence = p.terms.sequence, .bundle = p.entry.bundle};
     row.rejected_cnt = dsdn_ledger_rejections(p.entry.outcomes, p.entry.outcome_cnt, &row.event);
     if (row.rejected_cnt) row.outcome = p.entry.outcomes[row.event];
     begin_line(t, w->terms.id, "preconfirmed");
-    ledger_write_outcome(s->coordinator, t, &row);
+    ledger_write_outcome(s->ledger, t, &row);
     write_flag(t, "waits", w->goal != GOAL_PRECONFIRMED);
     dsdn_text_key(t, "preconfirmation");
     dsdn_preconfirmation_write(t, &p);
@@ -182,9 +182,9 @@ static void write_refusal(struct dsdn_text *t, const uint8_t id[32], const uint6
     end_line(t);
 }
 
-static struct refusal refusal_of_server(const struct coordinator *c)
+static struct refusal refusal_of_server(const struct ledger *l)
 {
-    const enum dsdn_publisher_state state = serve_publisher_state(c);
+    const enum dsdn_publisher_state state = serve_publisher_state(&l->seq);
     return (struct refusal){dsdn_publisher_state_name(state), dsdn_publisher_state_text(state), false};
 }
 
@@ -195,7 +195,7 @@ static void begin_stamp(struct waiting_request *s, struct dsdn_text *t, const ch
     s->told_final = v->final;
     dsdn_text_open(t, '{');
     dsdn_text_member_string(t, "type", type);
-    ledger_write_stamp(s->coordinator, t);
+    ledger_write_stamp(s->ledger, t);
 }
 
 /* ---- the open response ---- */
@@ -228,15 +228,15 @@ static void wake(struct dsdn_request *r)
 
 /* The pool drops a transaction that crashes the rules, for example.  Its client learns the reason when it
  * submits it again. */
-static bool is_abandoned(const struct coordinator *c, const struct waiter *w)
+static bool is_abandoned(const struct ledger *l, const struct waiter *w)
 {
     const uint64_t now_ms = clock_time();
     struct dsdn_view bytes;
     const uint64_t until_ms = w->terms.valid_until;
-    if (ledger_preconfirm_holds(c, w->terms.id)) return false;
-    if (until_ms && (now_ms > until_ms || dsdn_head(host_state(&c->host))->time_ms > until_ms))
+    if (ledger_preconfirm_holds(l, w->terms.id)) return false;
+    if (until_ms && (now_ms > until_ms || dsdn_head(host_state(&l->seq.host))->time_ms > until_ms))
         return false; /* a final batch will bring "never" */
-    return !dsdn_pool_find(c->pool, w->terms.author, w->terms.nonce, now_ms, &bytes);
+    return !dsdn_pool_find(l->seq.pool, w->terms.author, w->terms.nonce, now_ms, &bytes);
 }
 
 /* True: it has its last line. */
@@ -246,9 +246,9 @@ static bool look_at(struct waiting_request *s, const struct outcomes_view *v, st
     struct outcome_row row;
     const enum fate fate = outcomes_fate(v, &w->terms, &row);
     if (write_answer(s, w, fate, &row) || write_preconfirmation(s, w)) return true;
-    if (fate == FATE_OPEN && !takes_bundles && !ledger_preconfirm_holds(s->coordinator, w->terms.id))
-        write_refusal(&s->lines, w->terms.id, NULL, refusal_of_server(s->coordinator));
-    else if (now_ms >= w->end_ms || (fate == FATE_OPEN && is_abandoned(s->coordinator, w)))
+    if (fate == FATE_OPEN && !takes_bundles && !ledger_preconfirm_holds(s->ledger, w->terms.id))
+        write_refusal(&s->lines, w->terms.id, NULL, refusal_of_server(s->ledger));
+    else if (now_ms >= w->end_ms || (fate == FATE_OPEN && is_abandoned(s->ledger, w)))
         write_no_answer(s, w, fate);
     else
         return false;
@@ -259,7 +259,7 @@ static bool look_at(struct waiting_request *s, const struct outcomes_view *v, st
 static bool continue_pass(struct waiting_request *s, const struct outcomes_view *v)
 {
     struct waiter *waiters = (void *)s->waiters.bytes;
-    const bool takes_bundles = serve_takes_bundles(s->coordinator);
+    const bool takes_bundles = serve_takes_bundles(&s->ledger->seq);
     const uint64_t now_ms = clock_ticks();
     while (s->at < waiter_cnt(s)) {
         struct waiter *w = &waiters[s->at++];
@@ -284,7 +284,7 @@ static bool leaves_early(const struct waiting_request *s, const struct outcomes_
 {
     struct outcome_row row;
     return now_ms >= w->early_end_ms || now_ms >= w->end_ms ||
-           ledger_preconfirmation(s->coordinator, w->terms.id, NULL) ||
+           ledger_preconfirmation(s->ledger, w->terms.id, NULL) ||
            (v && outcomes_fate(v, &w->terms, &row) != FATE_OPEN);
 }
 
@@ -327,7 +327,7 @@ static void sleep_until_due(struct waiting_request *s)
 
 static void make_lines(struct waiting_request *s)
 {
-    const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
+    const struct outcomes_view v = outcomes_view(s->ledger->outcomes);
     s->pass_is_due |= clock_ticks() >= next_pass_ms(s);
     const bool begins_pass = s->pass_is_due && s->at == waiter_cnt(s) && s->at == s->kept;
     if (begins_pass) {
@@ -371,18 +371,18 @@ static ssize_t read_lines(struct dsdn_request *r, uint64_t at, char *out, size_t
     return len ? (ssize_t)len : DSDN_STREAM_WAIT;
 }
 
-void ledger_waiting_turn(struct coordinator *c)
+void ledger_waiting_turn(struct ledger *l)
 {
-    struct ledger_waiting *all = &c->ledger->waiting;
+    struct ledger_waiting *all = &l->waiting;
     if (!all->open) return;
-    const struct outcomes_view v = outcomes_view(c->ledger->outcomes);
+    const struct outcomes_view v = outcomes_view(l->outcomes);
     const struct waiting_facts was = all->facts, is = {dsdn_head(v.state)->sequence,
                                                        v.included,
                                                        v.final,
-                                                       c->host.log.rollbacks,
+                                                       l->seq.host.log.rollbacks,
                                                        outcomes_are_complete(v.outcomes),
-                                                       serve_takes_bundles(c),
-                                                       ledger_staleness(c) != NULL};
+                                                       serve_takes_bundles(&l->seq),
+                                                       ledger_staleness(l) != NULL};
     if (is.next == was.next && is.included == was.included && is.final == was.final &&
         is.rollbacks == was.rollbacks && is.is_indexed == was.is_indexed &&
         is.takes_bundles == was.takes_bundles && is.is_stale == was.is_stale)
@@ -391,9 +391,9 @@ void ledger_waiting_turn(struct coordinator *c)
     for (const struct waiting_request *s = all->open; s; s = s->next) wake(s->request);
 }
 
-void ledger_waiting_preconfirmed(struct coordinator *c)
+void ledger_waiting_preconfirmed(struct ledger *l)
 {
-    for (struct waiting_request *s = c->ledger->waiting.open; s; s = s->next) {
+    for (struct waiting_request *s = l->waiting.open; s; s = s->next) {
         const bool is_sooner = s->has_late && s->passed_ms + LATE_PASS_MS < s->wake_ms;
         if (is_sooner) s->wake_ms = s->passed_ms + LATE_PASS_MS;
         if (is_sooner || early_cnt(s)) dsdn_request_more(s->request);
@@ -407,7 +407,7 @@ static bool add_waiter(struct waiting_request *s, const struct waiter *w, bool i
 {
     struct ledger_waiting *all = waiting_of(s);
     if (!s->timeout_ms || all->waiter_cnt >= (is_in_pool ? WAITERS_MAX : WAITERS_MAX / 2)) return false;
-    const bool is_early = w->wants_preconfirmation && is_in_pool && ledger_journal(s->coordinator);
+    const bool is_early = w->wants_preconfirmation && is_in_pool && ledger_journal(s->ledger);
     if (dsdn_buffer_add(is_early ? &s->early : &s->waiters, (const uint8_t *)w, sizeof *w, NULL))
         return false;
     all->waiter_cnt++;
@@ -419,7 +419,7 @@ static bool add_waiter(struct waiting_request *s, const struct waiter *w, bool i
 static void judge(struct waiting_request *s, const struct dsdn_bundle *bundle, const uint8_t id[32],
                   struct refusal *refusal)
 {
-    const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
+    const struct outcomes_view v = outcomes_view(s->ledger->outcomes);
     struct waiter w = {.terms = {.nonce = bundle->nonce, .valid_until = bundle->valid_until},
                        .end_ms = clock_ticks() + s->timeout_ms,
                        .early_end_ms = clock_ticks() + EARLY_MS,
@@ -430,7 +430,7 @@ static void judge(struct waiting_request *s, const struct dsdn_bundle *bundle, c
     memcpy(w.terms.author, bundle->author, 32);
     const enum fate fate = outcomes_fate(&v, &w.terms, &row);
     if (write_answer(s, &w, fate, &row)) return;
-    if (ledger_preconfirm_holds(s->coordinator, id)) refusal = NULL;
+    if (ledger_preconfirm_holds(s->ledger, id)) refusal = NULL;
     if (refusal && fate == FATE_DISPLACED)
         *refusal = (struct refusal){"NONCE_USED", dsdn_pool_answer_text(DSDN_POOL_NONCE_USED), true};
     if (refusal && (fate == FATE_OPEN || fate == FATE_DISPLACED)) {
@@ -462,9 +462,9 @@ static void on_judged(void *self, struct dsdn_view bytes, const uint8_t id[32], 
 static bool has_outcome(void *self, const uint8_t id[32])
 {
     const struct waiting_request *s = self;
-    const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
+    const struct outcomes_view v = outcomes_view(s->ledger->outcomes);
     struct outcome_row row;
-    return ledger_preconfirm_holds(s->coordinator, id) || outcomes_find(&v, id, &row);
+    return ledger_preconfirm_holds(s->ledger, id) || outcomes_find(&v, id, &row);
 }
 
 static struct waiting_request *find_open(const struct waiting_request *s)
@@ -511,7 +511,7 @@ static uint64_t count_lines(const struct dsdn_text *t)
 
 static void respond(struct waiting_request *s)
 {
-    const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
+    const struct outcomes_view v = outcomes_view(s->ledger->outcomes);
     struct waiting_request *open = find_open(s);
     pass_early(s, NULL);
     struct dsdn_text first = s->lines;
@@ -549,13 +549,13 @@ static bool judge_without_pool(struct waiting_request *s)
     const struct dsdn_request *r = s->request;
     const uint8_t *at = r->body + s->judged_len;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct refusal refusal = refusal_of_server(s->coordinator);
+    struct refusal refusal = refusal_of_server(s->ledger);
     struct dsdn_bundle bundle;
     uint8_t id[32] = {0};
     if (dsdn_bundle_next(r->body, &at, r->body + r->body_len, &bundle, &why)) {
         write_refusal(&s->lines, id, &s->judged_cnt, (struct refusal){"MALFORMED", why.message, false});
     } else {
-        dsdn_bundle_message(s->coordinator->genesis.hash, &bundle, id);
+        dsdn_bundle_message(s->ledger->seq.genesis.hash, &bundle, id);
         judge(s, &bundle, id, &refusal);
         s->judged_len = (size_t)(at - r->body);
     }
@@ -606,10 +606,10 @@ static const char *read_parameters(const struct dsdn_request *r, struct waiting_
 void ledger_serve_transactions(void *self, struct dsdn_request *r)
 {
     static const struct intake_listener listener = {on_judged, on_done};
-    struct coordinator *c = self;
+    struct ledger *l = self;
     struct waiting_request *s = ledger_request_state(r, sizeof *s, on_gone);
     if (!s) return;
-    *s = (struct waiting_request){.coordinator = c, .request = r};
+    *s = (struct waiting_request){.ledger = l, .request = r};
     dsdn_text_init(&s->lines, LINES_MAX, 0);
     if (!ledger_read_flag(r, PRECONFIRM, &s->wants_preconfirmation)) return;
     const char *mistake = read_parameters(r, s);
@@ -617,10 +617,10 @@ void ledger_serve_transactions(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 400, "PARAMETER", mistake);
     } else if (!r->body_len) {
         dsdn_answer_error(r, 400, "MALFORMED", "the request contains no transaction");
-    } else if (!serve_takes_bundles(c)) {
+    } else if (!serve_takes_bundles(&l->seq)) {
         continue_without_pool(r);
     } else {
-        s->job = intake_submit(&c->serve.queue, (struct dsdn_view){r->body, r->body_len}, &listener, s);
+        s->job = intake_submit(&l->seq.serve.queue, (struct dsdn_view){r->body, r->body_len}, &listener, s);
         if (s->job)
             intake_keep_order(s->job, has_outcome);
         else

@@ -18,7 +18,7 @@
 
 #include "net/server.h"
 
-struct coordinator;
+struct ledger;
 
 /* Whatever can change the answer for a waiter, apart from the time. */
 struct waiting_facts {
@@ -34,8 +34,8 @@ struct ledger_waiting {
 };
 
 void ledger_serve_transactions(void *self, struct dsdn_request *r);
-void ledger_waiting_turn(struct coordinator *c);
+void ledger_waiting_turn(struct ledger *l);
 /* More preconfirmations have been released. */
-void ledger_waiting_preconfirmed(struct coordinator *c);
+void ledger_waiting_preconfirmed(struct ledger *l);
 
 #endif

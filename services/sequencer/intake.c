@@ -1,11 +1,8 @@
 #include "services/sequencer/intake.h"
 
-#include "adapters/p2p/routing.h"
 #include "log/array.h"
 #include "log/text/paths.h"
-#include "services/coordinator/api.h"
-#include "services/coordinator/committee_private.h"
-#include "services/ledger/ledger.h"
+#include "services/sequencer/sequencer.h"
 #include "sinks/publish/pool_ledger.h"
 
 #include <errno.h>
@@ -18,76 +15,57 @@
 enum { CHUNK = 1 << 20, TURN_BUNDLES = 256, SLICE_BUNDLES = 8, TURN_MS = 10, REFUSED_SHOWN = 10, FORGED_MAX = 16 };
 enum { STOPPED_KEYS_MAX = 1024 }; /* of one request; beyond that, all of its keys are stopped */
 
-static struct dsdn_engine *engine_of(const struct coordinator *c)
+static struct dsdn_engine *engine_of(const struct sequencer *seq)
 {
-    return dsdn_follow_engine(c->follow);
+    return dsdn_follow_engine(seq->follow);
 }
 
 /* A disk that takes no bundle is told of here; when it takes no batch the program ends. */
-static enum dsdn_pool_answer offer(struct coordinator *c, const uint8_t *bytes, size_t len, size_t *used,
+enum dsdn_pool_answer intake_offer(struct sequencer *seq, const uint8_t *bytes, size_t len, size_t *used,
                                    uint8_t id[32], struct dsdn_error *why)
 {
     enum dsdn_pool_answer answer =
-        dsdn_pool_offer(c->pool, engine_of(c), clock_time(), bytes, len, used, id, why);
+        dsdn_pool_offer(seq->pool, engine_of(seq), clock_time(), bytes, len, used, id, why);
     if (answer == DSDN_POOL_UNAVAILABLE)
-        dsdn_trouble_on(c->lines, &c->keeping, "pool", why->message,
+        dsdn_trouble_on(seq->lines, &seq->keeping, "pool", why->message,
                         "free disk space or memory");
     else if (answer == DSDN_POOL_ACCEPTED) {
-        dsdn_trouble_off(c->lines, &c->keeping, "pool");
-        if (c->api) trail_wrote(c->api->trail, bytes + DSDN_BUNDLE_AT_AUTHOR, dsdn_load64(bytes + DSDN_BUNDLE_AT_NONCE), id);
+        dsdn_trouble_off(seq->lines, &seq->keeping, "pool");
+        if (seq->hooks.accepted) seq->hooks.accepted(seq, bytes, id);
     }
     return answer;
 }
 
-/* What comes in here goes to the other members of a committee, too. */
-static enum dsdn_pool_answer offer_and_share(struct coordinator *c, const uint8_t *bytes, size_t len, size_t *used,
+enum dsdn_pool_answer intake_offer_and_share(struct sequencer *seq, const uint8_t *bytes, size_t len, size_t *used,
                                              uint8_t id[32], struct dsdn_error *why)
 {
-    enum dsdn_pool_answer answer = offer(c, bytes, len, used, id, why);
-    if (answer <= DSDN_POOL_KNOWN) committee_share(coordinator_members(c), bytes, *used);
+    enum dsdn_pool_answer answer = intake_offer(seq, bytes, len, used, id, why);
+    if (answer <= DSDN_POOL_KNOWN && seq->hooks.share) seq->hooks.share(seq, bytes, *used);
     return answer;
 }
 
-/* The length of the bundle at the front of `bytes` if its author is deferred, or else 0. */
-static size_t deferred_len(const struct dsdn_buffer *deferred, const uint8_t *bytes, size_t len)
+size_t intake_len_if_listed(const struct dsdn_buffer *keys, const uint8_t *bytes, size_t len)
 {
     struct dsdn_bundle bundle;
     const uint8_t *end = bytes;
-    if (!deferred->len || dsdn_bundle_next(bytes, &end, bytes + len, &bundle, NULL)) return 0;
-    for (size_t at = 0; at < deferred->len; at += 32)
-        if (dsdn_equal32(deferred->bytes + at, bundle.author)) return (size_t)(end - bytes);
+    if (!keys->len || dsdn_bundle_next(bytes, &end, bytes + len, &bundle, NULL)) return 0;
+    for (size_t at = 0; at < keys->len; at += 32)
+        if (dsdn_equal32(keys->bytes + at, bundle.author)) return (size_t)(end - bytes);
     return 0;
 }
 
-bool intake_member(struct coordinator *c, struct dsdn_view bundles, struct dsdn_buffer *deferred)
-{
-    enum dsdn_pool_answer answer = DSDN_POOL_ACCEPTED;
-    size_t used = 1;
-    uint8_t id[32];
-    if (!c->host.has_state) return false;
-    /* An honest member sends no more at once, and nothing that is forged. */
-    for (size_t at = 0; at < bundles.len && at < FORWARD_MESSAGE_BYTES && used && answer != DSDN_POOL_BAD_SIGNATURE; at += used) {
-        struct dsdn_error why = DSDN_ERROR_INIT;
-        used = deferred_len(deferred, bundles.bytes + at, bundles.len - at);
-        if (used) continue;
-        answer = offer(c, bundles.bytes + at, bundles.len - at, &used, id, &why);
-        if (forward_defers(answer) && dsdn_buffer_add(deferred, bundles.bytes + at + DSDN_BUNDLE_AT_AUTHOR, 32, NULL)) return false;
-    }
-    return !dsdn_pool_sync(c->pool, NULL);
-}
-
-int intake_own(struct coordinator *c, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error)
+int intake_own(struct sequencer *seq, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     size_t used;
-    enum dsdn_pool_answer answer = offer_and_share(c, bundle.bytes, bundle.len, &used, id, &why);
-    if (answer <= DSDN_POOL_KNOWN && dsdn_pool_sync(c->pool, NULL)) answer = DSDN_POOL_UNAVAILABLE;
+    enum dsdn_pool_answer answer = intake_offer_and_share(seq, bundle.bytes, bundle.len, &used, id, &why);
+    if (answer <= DSDN_POOL_KNOWN && dsdn_pool_sync(seq->pool, NULL)) answer = DSDN_POOL_UNAVAILABLE;
     return answer <= DSDN_POOL_KNOWN ? DSDN_OK : dsdn_fail(error, DSDN_E_AGAIN, "%s", dsdn_pool_answer_text(answer));
 }
 
 void intake_ended(void *self, const struct dsdn_pool_end *end)
 {
-    struct coordinator *c = self;
+    struct sequencer *seq = self;
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 10, 0);
     dsdn_text_open(&t, '{');
@@ -99,7 +77,7 @@ void intake_ended(void *self, const struct dsdn_pool_end *end)
     if (end->next) dsdn_text_member_u64(&t, "sequence", end->next - 1);
     if (end->reason) dsdn_text_member_string(&t, "reason", end->reason);
     dsdn_text_close(&t, '}');
-    if (!t.failed) dsdn_feed_tell(&c->serve.lines, dsdn_pool_end_name(end->kind), t.bytes, t.len);
+    if (!t.failed) dsdn_feed_tell(&seq->serve.lines, dsdn_pool_end_name(end->kind), t.bytes, t.len);
     dsdn_text_free(&t);
 }
 
@@ -186,15 +164,15 @@ static void stop_key(struct intake_job *job, const uint8_t key[32])
 /* If the job skips its next bundle, gives that bundle's length and ID.  One that the pool has already is not skipped. */
 static bool skips(const struct intake_job *job, size_t *len, uint8_t id[32])
 {
-    const struct coordinator *c = job->queue->coordinator;
+    const struct sequencer *seq = job->queue->sequencer;
     const uint8_t *bytes = job->rest.bytes, *end = bytes;
     struct dsdn_bundle bundle;
     struct dsdn_view kept;
-    const size_t stopped_len = deferred_len(&job->stopped_keys, bytes, job->rest.len);
+    const size_t stopped_len = intake_len_if_listed(&job->stopped_keys, bytes, job->rest.len);
     if ((!stopped_len && !job->stops_all) || dsdn_bundle_next(bytes, &end, bytes + job->rest.len, &bundle, NULL)) return false;
     *len = (size_t)(end - bytes);
-    dsdn_bundle_message(c->genesis.hash, &bundle, id);
-    return !dsdn_pool_find(c->pool, bundle.author, bundle.nonce, clock_time(), &kept) || kept.len != *len ||
+    dsdn_bundle_message(seq->genesis.hash, &bundle, id);
+    return !dsdn_pool_find(seq->pool, bundle.author, bundle.nonce, clock_time(), &kept) || kept.len != *len ||
            memcmp(kept.bytes, bytes, *len) != 0;
 }
 
@@ -208,7 +186,7 @@ static bool judge_one(struct intake_job *job)
     if (skips(job, &bundle.len, id)) {
         dsdn_fail(&why, DSDN_E_AGAIN, "an earlier transaction of this request was refused, and this one must not pass it");
     } else {
-        answer = offer_and_share(job->queue->coordinator, job->rest.bytes, job->rest.len, &bundle.len, id, &why);
+        answer = intake_offer_and_share(job->queue->sequencer, job->rest.bytes, job->rest.len, &bundle.len, id, &why);
         if (job->has_outcome && answer > DSDN_POOL_KNOWN && bundle.len && !job->has_outcome(job->self, id))
             stop_key(job, bundle.bytes + DSDN_BUNDLE_AT_AUTHOR);
     }
@@ -223,7 +201,7 @@ static bool judge_one(struct intake_job *job)
 /* ---- POST /bundles ---- */
 
 struct posting {
-    struct coordinator *coordinator;
+    struct sequencer *sequencer;
     struct dsdn_request *request;
     struct intake_job *job; /* NULL: it is done */
     uint64_t index;         /* bundles judged */
@@ -239,7 +217,8 @@ static void on_judged(void *self, struct dsdn_view bundle, const uint8_t id[32],
     (void)bundle;
     /* A ledger's pool forgets a transaction when it is final.  A client that repeats it must not conclude that it has failed. */
     const bool is_spent = answer == DSDN_POOL_NONCE_USED || answer == DSDN_POOL_EXPIRED;
-    if (is_spent && p->coordinator->ledger && ledger_has_recent_outcome(p->coordinator, id)) answer = DSDN_POOL_KNOWN;
+    const struct sequencer *seq = p->sequencer;
+    if (is_spent && seq->hooks.has_outcome && seq->hooks.has_outcome(seq, id)) answer = DSDN_POOL_KNOWN;
     if (answer <= DSDN_POOL_KNOWN) {
         p->any = true;
         dsdn_text_hex(&p->accepted, id, 32);
@@ -248,16 +227,6 @@ static void on_judged(void *self, struct dsdn_view bundle, const uint8_t id[32],
         write_refusal(&p->refused, p->index, id, answer, why);
     }
     p->index++;
-}
-
-/* The others can publish an author's later transactions without those that only this coordinator has. */
-static void warn_if_not_ready(const struct coordinator *c, struct dsdn_text *t)
-{
-    static const char warning[] = ",\"warning\":\"this coordinator is not ready, and the others may not have these transactions. "
-                                  "If you change to another one, send it all unconfirmed transactions first\"";
-    static const char cut_off[] = ",\"cut_off\":true";
-    if (coordinator_members(c) && c->host.health.code) dsdn_text_put(t, warning, sizeof warning - 1);
-    if (committee_is_cut_off(coordinator_members(c))) dsdn_text_put(t, cut_off, sizeof cut_off - 1);
 }
 
 static void on_done(void *self, const struct dsdn_error *unsynced)
@@ -276,7 +245,7 @@ static void on_done(void *self, const struct dsdn_error *unsynced)
     dsdn_text_put(&t, p->accepted.bytes, p->accepted.len);
     dsdn_text_put(&t, ",\"refused\":", 11);
     dsdn_text_put(&t, p->refused.bytes, p->refused.len);
-    if (p->any) warn_if_not_ready(p->coordinator, &t);
+    if (p->any && p->sequencer->hooks.add_to_acceptance) p->sequencer->hooks.add_to_acceptance(p->sequencer, &t);
     dsdn_text_put(&t, "}\n", 2);
     if (p->accepted.failed || p->refused.failed) t.failed = DSDN_E_NO_MEMORY;
     dsdn_answer_text(p->request, p->any ? 202 : p->status, "application/json", &t);
@@ -302,7 +271,7 @@ void intake_request(struct intake_queue *queue, struct dsdn_request *r)
     struct posting *p = r->state = calloc(1, sizeof *p);
     if (p) {
         r->gone = on_gone;
-        *p = (struct posting){.coordinator = queue->coordinator, .request = r};
+        *p = (struct posting){.sequencer = queue->sequencer, .request = r};
         dsdn_text_init(&p->accepted, (size_t)32 << 20, 0);
         dsdn_text_init(&p->refused, (size_t)8 << 20, 0);
         dsdn_text_open(&p->accepted, '[');
@@ -318,7 +287,7 @@ void intake_request(struct intake_queue *queue, struct dsdn_request *r)
 static bool has_priority(const struct intake_job *job)
 {
     return !job->in_vain && job->rest.len >= DSDN_BUNDLE_LEN &&
-           dsdn_pool_has_priority(job->queue->coordinator->pool, job->rest.bytes + DSDN_BUNDLE_AT_AUTHOR);
+           dsdn_pool_has_priority(job->queue->sequencer->pool, job->rest.bytes + DSDN_BUNDLE_AT_AUTHOR);
 }
 
 static struct intake_job *next_job(const struct intake_queue *queue, bool prefers_priority)
@@ -331,19 +300,19 @@ static struct intake_job *next_job(const struct intake_queue *queue, bool prefer
 /* A ledger's pool verifies the job's next signatures together.  Requests with few transactions share a group. */
 static void verify_group(struct intake_job *job)
 {
-    const struct coordinator *c = job->queue->coordinator;
+    const struct sequencer *seq = job->queue->sequencer;
     struct dsdn_bundle group[DSDN_POOL_GROUP];
     uint32_t cnt = 0;
     for (struct intake_job *next = job->queue->first; job && !job->verified && cnt < DSDN_POOL_GROUP; next = job ? job->next : NULL) {
         const uint8_t *at = job->rest.bytes, *end = at + job->rest.len;
         for (; at < end && cnt < DSDN_POOL_GROUP && job->verified < DSDN_POOL_GROUP; job->verified++) {
-            const bool is_skipped = deferred_len(&job->stopped_keys, at, (size_t)(end - at)) != 0;
+            const bool is_skipped = intake_len_if_listed(&job->stopped_keys, at, (size_t)(end - at)) != 0;
             if (dsdn_bundle_next(job->rest.bytes, &at, end, &group[cnt], NULL)) break;
             cnt += !is_skipped;
         }
         job = next;
     }
-    dsdn_pool_verify_ahead(c->pool, engine_of(c), clock_time(), group, cnt);
+    dsdn_pool_verify_ahead(seq->pool, engine_of(seq), clock_time(), group, cnt);
 }
 
 /* The first half of a turn belongs to a ledger's priority keys, however many requests the others have open. */
@@ -355,22 +324,19 @@ bool intake_judge(struct intake_queue *queue)
     uint64_t end =
         clock_ticks() + TURN_MS; /* on a slow machine others wait no longer than on a fast one */
     for (int left = TURN_BUNDLES; left && queue->first && clock_ticks() < end;) {
-        struct intake_job *job = next_job(queue, queue->coordinator->ledger && left > TURN_BUNDLES / 2 && clock_ticks() < end - TURN_MS / 2);
+        struct intake_job *job = next_job(queue, queue->has_ledger_pool && left > TURN_BUNDLES / 2 && clock_ticks() < end - TURN_MS / 2);
         bool more = true;
         dequeue(job);
-        if (queue->coordinator->ledger && !job->verified && !job->stops_all) verify_group(job);
+        if (queue->has_ledger_pool && !job->verified && !job->stops_all) verify_group(job);
         for (uint32_t slice = job->verified ? job->verified : SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
         if (more)
             enqueue(job);
         else
             done[done_cnt++] = job;
     }
-    struct coordinator *c = queue->coordinator;
-    if (c->ledger) {
-        ledger_preconfirm_run(c);
-        ledger_preconfirm_release(c);
-    }
-    if (done_cnt && !(c->ledger && ledger_preconfirm_covers_pool(c))) dsdn_pool_sync(c->pool, &why); /* once for all of them */
+    struct sequencer *seq = queue->sequencer;
+    const bool is_durable = seq->hooks.judged && seq->hooks.judged(seq);
+    if (done_cnt && !is_durable) dsdn_pool_sync(seq->pool, &why); /* once for all of them */
     for (size_t i = 0; i < done_cnt; i++) {
         const struct intake_job job = *done[i];
         dsdn_buffer_free(&done[i]->stopped_keys);
@@ -378,39 +344,6 @@ bool intake_judge(struct intake_queue *queue)
         job.listener->done(job.self, &why);
     }
     return queue->first != NULL;
-}
-
-/* ---- peers ---- */
-
-/* Without a key it sends no beacons, and relays transactions like any other peer. */
-static const struct dsdn_sign_key *key_for_peers(void *self)
-{
-    const struct coordinator *c = self;
-    if (!c->host.has_state || !serve_takes_bundles(c) || committee_is_cut_off(coordinator_members(c))) return NULL;
-    const struct dsdn_sign_key *key = c->committee ? &c->committee->key : &c->key;
-    return beacons_is_coordinator(c->host.p2p->beacons, key->public_key) ? key : NULL;
-}
-
-static void offer_from_peer(void *self, struct dsdn_view bundle, struct pool_answer *out)
-{
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    uint8_t id[32];
-    size_t used;
-    enum dsdn_pool_answer answer = offer_and_share(self, bundle.bytes, bundle.len, &used, id, &why);
-    out->code = (uint8_t)answer;
-    /* A disk error names local paths. */
-    (void)snprintf(out->text, sizeof out->text, "%.255s", answer == DSDN_POOL_UNAVAILABLE ? dsdn_pool_answer_text(answer) : why.message);
-}
-
-static bool sync_for_peers(void *self)
-{
-    return !dsdn_pool_sync(((struct coordinator *)self)->pool, NULL);
-}
-
-void intake_from_peers(struct coordinator *c, bool on)
-{
-    const struct routing_pool pool = {key_for_peers, offer_from_peer, sync_for_peers, c};
-    if (c->host.p2p && c->host.p2p->routing) routing_set_pool(c->host.p2p->routing, on ? &pool : NULL);
 }
 
 /* ---- files ---- */
@@ -455,27 +388,27 @@ static bool whole(const struct intake *in, size_t at)
            left >= DSDN_BATCH_LIMIT;
 }
 
-static void show(const struct coordinator *c, const struct intake *in, size_t at,
+static void show(const struct sequencer *seq, const struct intake *in, size_t at,
                  enum dsdn_pool_answer answer, const struct dsdn_error *why)
 {
     if (in->refused > REFUSED_SHOWN) return;
-    dsdn_line(c->lines, DSDN_WARN, "intake", "the transaction at offset %llu of %s was rejected: %s: %s%s",
+    dsdn_line(seq->lines, DSDN_WARN, "intake", "the transaction at offset %llu of %s was rejected: %s: %s%s",
               (unsigned long long)(in->offset + at), in->name, dsdn_pool_answer_name(answer), why->message,
               in->refused == REFUSED_SHOWN ? " (more are not shown)" : "");
 }
 
-int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsdn_error *error)
+int intake_read(struct intake *in, struct sequencer *seq, bool *more, struct dsdn_error *error)
 {
     size_t at = 0, used = 1;
     bool grew = false, full = false;
     int rc = DSDN_OK;
     *more = false;
-    if (in->fd < 0 || !c->host.has_state) return DSDN_OK;
+    if (in->fd < 0 || !seq->host.has_state) return DSDN_OK;
     if (in->len < DSDN_BATCH_LIMIT) rc = more_bytes(in, &grew, error);
     for (int i = 0; !rc && i < TURN_BUNDLES && at < in->len && whole(in, at); i++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         uint8_t id[32];
-        enum dsdn_pool_answer answer = offer_and_share(c, in->bytes + at, in->len - at, &used, id, &why);
+        enum dsdn_pool_answer answer = intake_offer_and_share(seq, in->bytes + at, in->len - at, &used, id, &why);
         full =
             answer == DSDN_POOL_AUTHOR_FULL || answer == DSDN_POOL_POOL_FULL || answer == DSDN_POOL_NONCE_FAR;
         if (full) break; /* until batches took some */
@@ -487,7 +420,7 @@ int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsd
         *(answer == DSDN_POOL_ACCEPTED ? &in->accepted
           : answer == DSDN_POOL_KNOWN  ? &in->known
                                        : &in->refused) += 1;
-        if (answer > DSDN_POOL_KNOWN) show(c, in, at, answer, &why);
+        if (answer > DSDN_POOL_KNOWN) show(seq, in, at, answer, &why);
         if (!used)
             rc = dsdn_fail_at(error, DSDN_E_MALFORMED, in->name, in->offset + at, "no transaction starts here: %s",
                               why.message);
@@ -496,7 +429,7 @@ int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsd
     if (at) memmove(in->bytes, in->bytes + at, in->len - at);
     in->len -= at;
     in->offset += at;
-    if (!rc) rc = dsdn_pool_sync(c->pool, error);
+    if (!rc) rc = dsdn_pool_sync(seq->pool, error);
     if (in->ended && !in->len) {
         in->fd = in->fd > STDIN_FILENO ? (close(in->fd), -1) : -1;
     } else

@@ -5,13 +5,14 @@
 #include "net/server.h"
 #include "sinks/publish/pool.h"
 
-struct coordinator;
+struct sequencer;
 
 /* Requests whose bundles are being judged: some at a turn, those of all requests in turn, so that a large one
  * stops nobody. */
 struct intake_job;
 struct intake_queue {
-    struct coordinator *coordinator;
+    struct sequencer *sequencer;
+    bool has_ledger_pool; /* sinks/publish/pool_ledger.h: priority keys go first, and signatures are verified in groups */
     struct intake_job *first, *last;
 };
 
@@ -29,23 +30,32 @@ struct intake_job *intake_submit(struct intake_queue *queue, struct dsdn_view bu
 /* intake_cancel ends a job that is not done.  What the pool has accepted stays. */
 void intake_cancel(struct intake_job *job);
 
+#define INTAKE_SKIPPED DSDN_POOL_ANSWER_CNT /* it was not offered to the pool */
+
+/* Call it right after intake_submit.  Once the pool has refused a transaction that has no outcome, the job skips that
+ * key's later ones, which would otherwise run before it.  `has_outcome` gets the listener's `self`. */
+void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, const uint8_t id[32]));
+const char *intake_answer_name(enum dsdn_pool_answer answer);
+
 /* intake_request takes up a request with bundles.  It is answered when all of them are judged, and what it
  * says is accepted is durable. */
 void intake_request(struct intake_queue *queue, struct dsdn_request *r);
 /* intake_judge judges some bundles; returns whether there are more. */
 bool intake_judge(struct intake_queue *queue);
 
-/* intake_member takes bundles that another member of the committee took, and syncs them.  If one cannot be taken yet, its
- * author's key is added to `deferred`, and the author's later bundles are left out.  False: all must be sent again. */
-bool intake_member(struct coordinator *c, struct dsdn_view bundles, struct dsdn_buffer *deferred);
+/* intake_offer hands the first bundle of `bytes` to the pool, as dsdn_pool_offer does, and syncs nothing. */
+enum dsdn_pool_answer intake_offer(struct sequencer *seq, const uint8_t *bytes, size_t len, size_t *used, uint8_t id[32],
+                                   struct dsdn_error *why);
+/* The same, and it goes to the other members of a group too. */
+enum dsdn_pool_answer intake_offer_and_share(struct sequencer *seq, const uint8_t *bytes, size_t len, size_t *used, uint8_t id[32],
+                                             struct dsdn_error *why);
+/* The length of the first bundle of `bytes` if its author is among `keys`, or else 0. */
+size_t intake_len_if_listed(const struct dsdn_buffer *keys, const uint8_t *bytes, size_t len);
 
 /* intake_own takes a bundle that this process has signed, and syncs it.  The error may be shown to a client. */
-int intake_own(struct coordinator *c, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error);
+int intake_own(struct sequencer *seq, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error);
 
-/* intake_from_peers makes the pool the end of the peers' routes, and has beacons signed while it takes bundles. */
-void intake_from_peers(struct coordinator *c, bool on);
-
-/* intake_ended reports on GET /events how a bundle left the pool; self is the coordinator. */
+/* intake_ended reports on GET /events how a bundle left the pool; self is the sequencer. */
 void intake_ended(void *self, const struct dsdn_pool_end *end);
 
 /* A file of bundles that is read as fast as the pool has room. */
@@ -64,6 +74,6 @@ void intake_close(struct intake *in);
 
 /* intake_read takes what there is and fits.  *more: it can go on at once.  Refused bundles are counted, and
  * printed up to a number; MALFORMED when the file cannot be read on. */
-int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsdn_error *error);
+int intake_read(struct intake *in, struct sequencer *seq, bool *more, struct dsdn_error *error);
 
 #endif

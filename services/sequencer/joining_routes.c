@@ -1,6 +1,10 @@
 /* joining_routes.c: GET /genesis, /network, /snapshots and /checkpoints/...  A download holds no file and no memory of
  * its own beyond the server's buffer, so the limit on connections bounds the cost. */
-#include "services/coordinator/coordinator.h"
+#include "services/sequencer/joining_routes.h"
+
+#include "adapters/primary.h"
+#include "net/http.h"
+#include "services/sequencer/sequencer.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -9,10 +13,26 @@
 enum { SEQUENCE, FROM, BYTES }; /* parameters of the routes */
 enum { INDEX_MAX = 1 << 20 };
 
-static struct joining *joining_of(void *self)
+/* Roots are declared by the count of batches, and an idle network makes one in each --idle. */
+static void check_idle(const struct sequencer *seq)
 {
-    struct coordinator *c = self;
-    return &c->joining;
+    uint64_t every = (uint64_t)dsdn_genesis_parameter(&seq->genesis.event, DSDN_PARAMETER_attest_every);
+    uint64_t seconds = every * seq->options->idle_ms / 1000;
+    if (seconds > DSDN_PRIMARY_PERIOD / 2)
+        dsdn_line(seq->lines, DSDN_WARN, "checkpoint",
+                  "with this --idle an idle network declares a checkpoint only every %llu hours, and Celestia prunes "
+                  "after 168. To do: lower --idle or the parameter attest_every",
+                  (unsigned long long)(seconds / 3600));
+}
+
+int joining_routes_open(struct sequencer *seq, struct dsdn_error *error)
+{
+    check_idle(seq);
+    dsdn_text_init(&seq->genesis_json, DSDN_GENESIS_MAX, 2);
+    int rc = dsdn_genesis_write(&seq->genesis, &seq->genesis_json, error);
+    dsdn_text_line(&seq->genesis_json);
+    if (!rc) rc = dsdn_text_status(&seq->genesis_json, error);
+    return rc || !seq->options->public_da ? rc : dsdn_http_check(seq->options->public_da, error);
 }
 
 static ssize_t read_genesis(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
@@ -26,7 +46,7 @@ static ssize_t read_genesis(struct dsdn_request *r, uint64_t at, char *out, size
 
 void joining_genesis(void *self, struct dsdn_request *r)
 {
-    struct dsdn_text *text = &joining_of(self)->genesis;
+    struct dsdn_text *text = &((struct sequencer *)self)->genesis_json;
     r->state = text;
     dsdn_answer_stream(r, 200, "application/json", text->len, read_genesis);
 }
@@ -77,13 +97,13 @@ static void write_header(struct dsdn_text *t, const struct checkpoints *k)
 
 void joining_network(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    const struct checkpoints *k = &c->host.checkpoints;
+    const struct sequencer *seq = self;
+    const struct checkpoints *k = &seq->host.checkpoints;
     struct dsdn_text t;
     dsdn_text_init(&t, INDEX_MAX, 0);
     dsdn_text_open(&t, '{');
-    dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);
-    if (c->options->public_da) dsdn_text_member_string(&t, "public_da", c->options->public_da);
+    dsdn_text_member_hex(&t, "genesis", seq->genesis.hash, 32);
+    if (seq->options->public_da) dsdn_text_member_string(&t, "public_da", seq->options->public_da);
     write_header(&t, k);
     write_list(&t, "checkpoints", k);
     answer_object(r, &t);

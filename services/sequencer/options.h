@@ -1,5 +1,4 @@
-/* service.h: the coordinator service (dsdn-coordinator): follows a network's log, accepts transactions, and publishes them in
- * batches, as the sequencer or as a member of a committee (docs/explanation/publishing.md). */
+/* options.h: the options of the program dsdn-coordinator.  The genesis decides which service runs, and so which of them may be given. */
 #ifndef DSDN_SERVICES_SEQUENCER_OPTIONS_H
 #define DSDN_SERVICES_SEQUENCER_OPTIONS_H
 
@@ -86,7 +85,13 @@ struct coordinator_options {
     struct dsdn_text *once;
 };
 
-/* coordinator_run returns when the coordinator is stopped or fails. */
-int coordinator_run(const struct coordinator_options *options, struct dsdn_error *error);
+#define PUBLIC_URL_CAP 301u
+
+/* Each refuses the options that only the other kind of log has. */
+int options_check_for_ledger(const struct coordinator_options *o, struct dsdn_error *error);
+int options_check_for_network(const struct coordinator_options *o, struct dsdn_error *error);
+
+bool options_is_public_url(const char *url);
+int options_check_public_url(const struct coordinator_options *o, struct dsdn_error *error);
 
 #endif

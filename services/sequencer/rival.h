@@ -6,7 +6,7 @@
 #include "services/host/health.h"
 #include "statemachine/follow.h"
 
-struct coordinator;
+struct sequencer;
 
 struct rival {
     uint64_t height; /* up to which the primary was read when its newest batch was seen */
@@ -14,10 +14,10 @@ struct rival {
 };
 
 /* rival_look judges what the follower tells. */
-void rival_look(struct coordinator *c, const struct dsdn_follow_event *e);
+void rival_look(struct sequencer *seq, const struct dsdn_follow_event *e);
 
 /* rival_turn: it is gone when the primary had 50 heights without a batch of it. */
-void rival_turn(struct coordinator *c);
-void rival_health(const struct coordinator *c, struct health *h);
+void rival_turn(struct sequencer *seq);
+void rival_health(const struct sequencer *seq, struct health *h);
 
 #endif

@@ -1,10 +1,10 @@
-/* serve.h: the coordinator's HTTP server and its basic routes (docs/reference/http.md).  routes.c has the table. */
+/* serve.h: the sequencer's HTTP server and its routes (docs/reference/http.md).  pages.h describes them. */
 #ifndef DSDN_SERVICES_SEQUENCER_SERVE_H
 #define DSDN_SERVICES_SEQUENCER_SERVE_H
 
 #include "net/events.h"
-#include "services/sequencer/intake.h"
 #include "services/host/openapi.h"
+#include "services/sequencer/intake.h"
 #include "sinks/publish/publisher.h"
 #include "views/dashboard/dashboard.h"
 #include "views/dashboard/directory.h"
@@ -21,23 +21,20 @@ struct serve {
     struct openapi openapi;
 };
 
-int serve_open(struct coordinator *c, struct dsdn_error *error);
+/* `option` is the flag that gave the address, for messages. */
+int serve_open(struct sequencer *seq, const char *option, const struct dsdn_route *routes, struct dsdn_error *error);
 /* After the host has closed the server. */
-void serve_close(struct coordinator *c);
+void serve_close(struct sequencer *seq);
 
-bool serve_takes_bundles(const struct coordinator *c);
+bool serve_takes_bundles(const struct sequencer *seq);
 /* The reason, if it takes none. */
-enum dsdn_publisher_state serve_publisher_state(const struct coordinator *c);
+enum dsdn_publisher_state serve_publisher_state(const struct sequencer *seq);
 
-/* serve_refuse is service.refuse (services/host/host.h). */
-bool serve_refuse(struct dsdn_request *r);
+/* Answers with the text as one line. */
+void serve_json(struct dsdn_request *r, unsigned status, struct dsdn_text *t);
 
-/* Handlers; self is the coordinator. */
+/* Handlers; self is the sequencer. */
 typedef void serve_handler(void *self, struct dsdn_request *r);
-serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_status, serve_peers, serve_node_health, serve_nonce,
-    serve_events, serve_delegator, serve_dashboard;
-
-/* routes.c: the basic routes, and with `api` those of api.h too. */
-const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mock);
+serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_status, serve_nonce, serve_events, serve_dashboard;
 
 #endif

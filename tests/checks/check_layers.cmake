@@ -32,9 +32,11 @@ set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 # The job pool, the resolver, the QUIC thread, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
 # the engine's fork-join; the chunk store, the sandbox, a file's hashes, the syncing of packs and the spool's mirror; the thread of an SDK handle;
 # Phantom's proof of work and its miner; the guest of a virtual machine, and its disk; a ledger's index of outcomes, which the loop reads while a job writes it.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|services/coordinator/outcome_file\\.c|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|services/ledger/outcome_file\\.c|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
+# A service includes no other, apart from the host.  These two also embed the sequencer.
+set(sequencer_owners services/coordinator services/ledger)
 set(private_rooms log statemachine)
 # Features (the lines of roles/modules.def) see each other through queries.h, effects.h and price.h only.
 file(STRINGS ${SOURCE_DIR}/roles/modules.def features REGEX "^#include DSDN_OF")
@@ -72,7 +74,8 @@ foreach(folder log net adapters statemachine roles sinks views services client s
       elseif(NOT target STREQUAL folder AND NOT target IN_LIST allowed_${folder})
         list(APPEND bad "${source}: includes ${path}, against the arrows")
       elseif(target STREQUAL "services" AND NOT folder STREQUAL "apps" AND NOT target_room STREQUAL room
-             AND NOT target_room MATCHES "^services/host(/|$)")
+             AND NOT target_room MATCHES "^services/host(/|$)"
+             AND NOT (target_room STREQUAL "services/sequencer" AND room IN_LIST sequencer_owners))
         list(APPEND bad "${source}: includes ${path}, which belongs to another service")
       elseif(path MATCHES "^services/.*private.h$" AND NOT target_room STREQUAL room)
         list(APPEND bad "${source}: includes ${path}, which is private to its service")

@@ -63,8 +63,8 @@ void __wrap_dsdn_request_after(struct dsdn_request *r, uint64_t ms, void (*then)
 }
 
 /* This coordinator has no publisher to ask. */
-bool __wrap_serve_takes_bundles(const struct coordinator *c);
-bool __wrap_serve_takes_bundles(const struct coordinator *c)
+bool __wrap_serve_takes_bundles(const struct sequencer *c);
+bool __wrap_serve_takes_bundles(const struct sequencer *c)
 {
     (void)c;
     return true;
@@ -94,10 +94,10 @@ static unsigned post(const char *path, const char *parameter, struct dsdn_view b
     r.body = body.len ? fuzz_copy(body.bytes, body.len) : NULL;
     responses = 0;
     if (route->answer == serve_bundles)
-        intake_request(&coordinator.serve.queue, &r);
+        intake_request(&coordinator.seq.serve.queue, &r);
     else
         route->answer(&coordinator, &r);
-    while (intake_judge(&coordinator.serve.queue)) continue;
+    while (intake_judge(&coordinator.seq.serve.queue)) continue;
     while (timeout) {
         void (*then)(struct dsdn_request *r) = timeout;
         timeout = NULL;
@@ -112,15 +112,15 @@ static unsigned post(const char *path, const char *parameter, struct dsdn_view b
 static void empty_pool(void)
 {
     const struct dsdn_pool_options options = {.io = &disk.io, .path = "pool", .catalogue = &dsdn_catalogue, .genesis = net.genesis.hash};
-    dsdn_pool_close(coordinator.pool);
+    dsdn_pool_close(coordinator.seq.pool);
     disk_free(&disk);
     disk_init(&disk);
-    need(dsdn_pool_open(&options, &coordinator.pool, &(struct dsdn_pool_report){0}, &error));
+    need(dsdn_pool_open(&options, &coordinator.seq.pool, &(struct dsdn_pool_report){0}, &error));
 }
 
 static void fill_from_pool(struct net *n)
 {
-    need(dsdn_pool_fill(coordinator.pool, n->engine, clock_time(), DSDN_BATCH_MAX, 1000, n->builder, &(struct dsdn_pool_filled){0}, &error));
+    need(dsdn_pool_fill(coordinator.seq.pool, n->engine, clock_time(), DSDN_BATCH_MAX, 1000, n->builder, &(struct dsdn_pool_filled){0}, &error));
 }
 
 static void publish(void)
@@ -161,15 +161,16 @@ static void set_up(void)
     fol_open(&follower, &net);
     CHECK(atexit(tear_down) == 0);
     options.host.data = directory_get();
-    coordinator.options = &options;
-    coordinator.lines = &lines;
-    coordinator.follow = follower.f;
-    coordinator.genesis = net.genesis;
-    coordinator.serve.queue.coordinator = &coordinator;
+    coordinator.seq.hooks = coordinator_hooks;
+    coordinator.seq.options = &options;
+    coordinator.seq.lines = &lines;
+    coordinator.seq.follow = follower.f;
+    coordinator.seq.genesis = net.genesis;
+    coordinator.seq.serve.queue.sequencer = &coordinator.seq;
     empty_pool();
     need(api_open(&coordinator, &error));
     mock = coordinator.api->mock;
-    routes = serve_routes(&coordinator.serve.openapi, true, true);
+    routes = serve_routes(&coordinator.seq.serve.openapi, true, true);
     submit("/register", "{\"id\":\"a\",\"zone\":\"x\",\"addr\":\"a.example:1\"}");
     submit("/register", "{\"id\":\"b\",\"zone\":\"y\",\"addr\":\"b.example:1\"}");
     submit("/register", "{\"id\":\"c\",\"zone\":\"z\",\"addr\":\"c.example:1\"}");

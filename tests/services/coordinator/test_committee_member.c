@@ -117,8 +117,8 @@ static int reopen(const char *seat)
 {
     committee_close(m);
     t.options.seat = seat;
-    c.key = chain.keys[ALICE];
-    int rc = committee_load(&t.options, &c.key, &m, NULL);
+    c.seq.key = chain.keys[ALICE];
+    int rc = committee_load(&t.options, &c.seq.key, &m, NULL);
     c.committee = m;
     return rc ? rc : committee_open(&c, NULL);
 }
@@ -130,10 +130,10 @@ static int set_up(void **unused)
     chain_open(&chain, NULL);
     dir = scratch_make();
     journal = sub(&dir, "pool");
-    const struct dsdn_pool_options pool = {.io = &dsdn_io_system, .path = journal.text, .catalogue = &dsdn_catalogue, .genesis = c.genesis.hash};
-    assert_int_equal(dsdn_pool_open(&pool, &c.pool, &(struct dsdn_pool_report){0}, NULL), 0);
+    const struct dsdn_pool_options pool = {.io = &dsdn_io_system, .path = journal.text, .catalogue = &dsdn_catalogue, .genesis = c.seq.genesis.hash};
+    assert_int_equal(dsdn_pool_open(&pool, &c.seq.pool, &(struct dsdn_pool_report){0}, NULL), 0);
     t.options.host.data = "data";
-    c.options = &t.options, c.lines = noted_lines(), c.host.has_state = true;
+    c.seq.options = &t.options, c.seq.lines = noted_lines(), c.seq.host.has_state = true;
     assert_int_equal(reopen("a.test:1"), 0);
     assert_calls("share 0 share 1 applies");
     return 0;
@@ -143,7 +143,7 @@ static int tear_down(void **unused)
 {
     committee_close(m);
     m = NULL;
-    dsdn_pool_close(c.pool);
+    dsdn_pool_close(c.seq.pool);
     scratch_remove(&dir);
     chain_close(&chain);
     return 0;
@@ -256,7 +256,7 @@ STUB_VOID(dsdn_applicant_said, (struct dsdn_applicant * self, uint64_t height),
           called("said %d", (int)height))
 STUB(int, dsdn_carry_new, (const struct dsdn_carry_options *options, struct dsdn_carry **carrier, ERROR),
      called("carrier"), DSDN_OK)
-STEP_VOID(publish_promises, struct coordinator *self)
+STEP_VOID(publish_promises, struct sequencer *self)
 STUB(bool, intake_member, (struct coordinator * self, struct dsdn_view bundles, struct dsdn_buffer *deferred),
      called("intake_member"), true)
 STEP_VOID(dsdn_carry_cancel, struct dsdn_carry *carrier, uint64_t tag)
@@ -264,9 +264,9 @@ STEP_VOID(dsdn_carry_cancel, struct dsdn_carry *carrier, uint64_t tag)
 static void a_seat_has_the_settings_of_its_network(void **unused)
 {
     static const char *const wildcards[] = {"*:1", "0.0.0.0:1", "[::]:1"};
-    c.genesis.event.coordinator = member;
+    c.seq.genesis.event.coordinator = member;
     for (size_t i = 0; i < COUNT(wildcards); i++) {
-        c.genesis.event.chain_profile = i ? DSDN_PROFILE_TESTNET : DSDN_PROFILE_DEVNET;
+        c.seq.genesis.event.chain_profile = i ? DSDN_PROFILE_TESTNET : DSDN_PROFILE_DEVNET;
         assert_int_equal(reopen(wildcards[i]), 0);
         assert_calls("share 0 share 1 hides");
         assert_true(t.seats.slot_ms == (i ? 5000 : 1000) && t.seats.first == member);
@@ -275,9 +275,9 @@ static void a_seat_has_the_settings_of_its_network(void **unused)
     t.seats.bundles(t.seats.self, (struct dsdn_view){member, 1});
     committee_said(m, 8);
     assert_calls("intake_member said 8");
-    c.key.public_key[31] = 1;
+    c.seq.key.public_key[31] = 1;
     committee_look(&c);
-    assert_true(dsdn_zero32(c.key.public_key)); /* it has no seat */
+    assert_true(dsdn_zero32(c.seq.key.public_key)); /* it has no seat */
 }
 
 static void a_signed_batch_is_counted_published_and_promised(void **unused)
@@ -304,10 +304,10 @@ static void a_former_sequencer_forwards_to_the_committee(void **unused)
     register_member();
     c.committee = NULL;
     for (int i = 0; i < 4; i++) {
-        c.host.has_state = i != 0;
+        c.seq.host.has_state = i != 0;
         dsdn_sys_head_edit(chain_state(&chain), 0)->authority_epoch = i == 1;
-        c.key = chain.keys[BOB];
-        if (i == 2) memcpy(c.key.public_key, dsdn_head(chain_state(&chain))->authority, 32);
+        c.seq.key = chain.keys[BOB];
+        if (i == 2) memcpy(c.seq.key.public_key, dsdn_head(chain_state(&chain))->authority, 32);
         assert_int_equal(committee_turn(&c, NULL), 0);
         assert_calls(i == 3 ? "carrier b:2 empty" : "");
     }

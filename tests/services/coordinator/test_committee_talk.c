@@ -69,13 +69,13 @@ static int set_up(void **state)
 {
     struct dsdn_pool_report report;
     begin(state);
-    c = (struct coordinator){.pool = pool, .host.has_state = true};
-    other_coordinator = (struct coordinator){.host.has_state = true};
+    c = (struct coordinator){.seq.pool = pool, .seq.host.has_state = true};
+    other_coordinator = (struct coordinator){.seq.host.has_state = true};
     m = (struct committee){.c = &c, .key.public_key = {1}, .builder = dsdn_batch_builder_new()};
     other = (struct committee){.c = &other_coordinator};
     other_file = sub(&dir, "other");
     options.path = other_file.text;
-    must(dsdn_pool_open(&options, &other_coordinator.pool, &report, test_error()));
+    must(dsdn_pool_open(&options, &other_coordinator.seq.pool, &report, test_error()));
     memset(messages, 0, sizeof messages);
     cancelled = next_is_known = 0;
     now_ms = 100000;
@@ -90,7 +90,7 @@ static int tear_down(void **state)
     dsdn_buffer_free(&m.message);
     dsdn_buffer_free(&other.answer);
     dsdn_buffer_free(&other.deferred);
-    dsdn_pool_close(other_coordinator.pool);
+    dsdn_pool_close(other_coordinator.seq.pool);
     return end(state);
 }
 
@@ -125,7 +125,7 @@ static size_t exchange(void)
 static uint32_t arrived(void)
 {
     struct dsdn_pool_stats stats;
-    dsdn_pool_stats(other_coordinator.pool, &stats);
+    dsdn_pool_stats(other_coordinator.seq.pool, &stats);
     return stats.waiting;
 }
 
@@ -178,9 +178,9 @@ static void a_member_that_catches_up_is_told_again(void **state)
 {
     (void)state;
     const size_t len = share(ADA, 1);
-    other_coordinator.host.has_state = false;
+    other_coordinator.seq.host.has_state = false;
     assert_int_equal(exchange(), len);
-    other_coordinator.host.has_state = true;
+    other_coordinator.seq.host.has_state = true;
     now_ms += FORWARD_RETRY_MS;
     assert_int_equal(exchange(), len);
     assert_int_equal(arrived(), 1);
@@ -193,7 +193,7 @@ static void a_bundle_that_cannot_be_stored_holds_back_only_its_author(void **sta
     (void)state;
     const size_t len = share(ADA, 1) + share(ADA, 2);
     share(BERT, 1);
-    other_coordinator.lines = &(struct dsdn_lines){0};
+    other_coordinator.seq.lines = &(struct dsdn_lines){0};
     fail_named("dsdn_journal_append", DSDN_E_NO_SPACE);
     exchange();
     assert_int_equal(arrived(), 1);
@@ -209,12 +209,12 @@ static void a_coordinator_that_cannot_publish_repeats_every_three_seconds(void *
     assert_int_equal(exchange(), len);
     now_ms += REPEAT_MS;
     assert_int_equal(exchange(), 0);
-    c.host.health.code = "POSTING";
+    c.seq.host.health.code = "POSTING";
     assert_int_equal(exchange(), len);
     now_ms += REPEAT_MS - 1;
     assert_int_equal(exchange(), 0);
     now_ms++;
-    c.host.health.code = NULL;
+    c.seq.host.health.code = NULL;
     m.key.public_key[0] = 9; /* without a seat, its key comes first */
     committee_tell(&m, now_ms);
     assert_true(received[2].len == 32 + len && received[2].bytes[0] == 9);

@@ -78,7 +78,7 @@ STUB(struct dsdn_authority *, dsdn_authority_new, (const struct dsdn_authority_o
 STUB(int, dsdn_publisher_new,
      (const struct dsdn_publisher_options *options, struct dsdn_publisher **out, ERROR),
      t.publisher = *options, OPENS("publisher"))
-STUB(int, backfill_open, (struct coordinator * self, struct dsdn_submitter_options options, ERROR),
+STUB(int, backfill_open, (struct sequencer * self, struct dsdn_submitter_options options, ERROR),
      t.lanes = options, OPENS("lanes"))
 STUB(int, dsdn_submitter_new,
      (struct dsdn_da * da, const struct dsdn_submitter_options *options, struct dsdn_submitter **submitter,
@@ -94,7 +94,7 @@ STEP(joining_open, struct coordinator *self)
 STEP(host_save_network, struct host *h)
 STEP(committee_open, struct coordinator *self)
 STEP(prober_open, struct coordinator *self, struct dsdn_authority_options *authority)
-STEP(outage_open, struct coordinator *self)
+STEP(outage_open, struct sequencer *self)
 STEP(recovery_open, struct coordinator *self)
 STEP_VOID(drills_open, struct coordinator *self)
 STEP_VOID(dsdn_publisher_posting, struct dsdn_publisher *p)
@@ -125,9 +125,10 @@ static int tear_down(void **unused)
 static int open_all(void)
 {
     memset(&c, 0, sizeof c);
+    c.seq.hooks = coordinator_hooks;
     *calls = *said = 0;
-    c.options = &t.options, c.host.options = &t.options.host, c.host.lines = *noted_lines();
-    c.joining.header.height = 30;
+    c.seq.options = &t.options, c.seq.host.options = &t.options.host, c.seq.host.lines = *noted_lines();
+    c.seq.header.height = 30;
     return coordinator_open(&c, NULL);
 }
 
@@ -143,7 +144,7 @@ static void the_parts_are_opened_in_order_until_one_fails(void **unused)
     assert_calls("key share faucet_open network genesis dsdn_private_dir_make service_room join joining_open "
                  "log host_save_network ./events pool signer committee_open prober_open publisher lanes "
                  "submitter outage_open recovery_open drills_open");
-    assert_true(t.peer_key == &c.key && !t.publisher.group && !t.publisher.fresh_lock);
+    assert_true(t.peer_key == &c.seq.key && !t.publisher.group && !t.publisher.fresh_lock);
     assert_false(t.follower.subscribe || t.authority.upgrade);
 }
 
@@ -166,7 +167,7 @@ static void each_option_reaches_its_part(void **unused)
     t.locks.fresh = true;
     chain_set(&chain, "origin_lag_max", 33);
     assert_int_equal(open_all(), 0);
-    assert_true(t.peer_key == &member.key && c.drills.rules.every_ms == 9000 && c.origin_lag == 33);
+    assert_true(t.peer_key == &member.key && c.drills.rules.every_ms == 9000 && c.seq.origin_lag == 33);
     assert_true(t.follower.timeout_ms == 1 && t.follower.subscribe && t.follower.header.height == 30);
     assert_true(t.follower.keep_direct && t.follower.routes && !t.follower.fallback);
     assert_ptr_equal(t.follower.coordinators, &c.joining.others);

@@ -14,7 +14,7 @@ static struct coordinator_options options;
 static const char *relation;
 
 STUB(int, coordinator_open, (struct coordinator * c, ERROR),
-     called("open %d %d", (int)c->joining.header.height, (int)c->host.generation), DSDN_OK)
+     called("open %d %d", (int)c->seq.header.height, (int)c->seq.host.generation), DSDN_OK)
 STUB_VOID(coordinator_close, (struct coordinator * c), (void)c)
 STUB(int, host_open_jobs, (struct host * h, uint32_t threads, ERROR), DSDN_OK)
 STUB_VOID(host_announce, (struct host * h, const char *members, ...),
@@ -78,15 +78,15 @@ static void an_accepted_receipt_between_related_keys_is_an_alert(void **unused)
     while (!dsdn_decode_receipt_signed(payload, payload + op.len, 1, &e))
         assert_true(++op.len < sizeof payload);
     payload[e.receipt - payload] = 1, payload[e.node - payload] = 2, payload[e.payer - payload] = 3;
-    c.lines = noted_lines();
+    c.seq.lines = noted_lines();
     for (int i = 0; i < 4; i++) {
         dsdn_outcome outcome = i == 0 ? DSDN_OUTCOME_DUPLICATE : DSDN_OUTCOME_OK;
-        c.host.has_state = i != 1, relation = i == 2 ? NULL : "related";
+        c.seq.host.has_state = i != 1, relation = i == 2 ? NULL : "related";
         receipts_applied(&c, NULL, &(struct dsdn_prepared){.ops = &op, .op_cnt = 1, .outcomes = &outcome});
         assert_int_equal(c.self_dealing, i == 3);
     }
     assert_has(said, "(related): receipt 01%062d, node 02%014d, payer 03", 0, 0);
-    c.key.public_key[0] = 9;
+    c.seq.key.public_key[0] = 9;
     assert_false(receipts_sign(&c, &e)); /* it names another group */
 }
 

@@ -22,7 +22,7 @@ static struct {
 } t;
 
 STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chain_state(&chain))
-STUB(bool, serve_takes_bundles, (const struct coordinator *self), !t.halted)
+STUB(bool, serve_takes_bundles, (const struct sequencer *self), !t.halted)
 STUB(uint64_t, payer_fee, (const struct payer *p, uint64_t gas), 100)
 STUB_VOID(dsdn_answer_header, (struct dsdn_request * r, const char *name, const char *value),
           called("%s: %s", name, value))
@@ -52,7 +52,7 @@ INSTEAD(bool, dsdn_pool_find,
     return bundle->len;
 }
 
-INSTEAD(int, intake_own, (struct coordinator * self, struct dsdn_view bytes, uint8_t id[32], ERROR))
+INSTEAD(int, intake_own, (struct sequencer * self, struct dsdn_view bytes, uint8_t id[32], ERROR))
 {
     const uint8_t *at = bytes.bytes;
     struct dsdn_bundle b;
@@ -81,9 +81,9 @@ static int set_up(void **unused)
     chain_set(&chain, "transfer_fee", 20);
     chain_set(&chain, "row_fee", 3);
     chain_set(&chain, "gas_price_min", 1);
-    c.lines = noted_lines();
-    c.genesis = chain.log.genesis;
-    c.host.phase = HOST_LIVE;
+    c.seq.lines = noted_lines();
+    c.seq.genesis = chain.log.genesis;
+    c.seq.host.phase = HOST_LIVE;
     c.faucet = (struct faucet){.enabled = true,
                                .key = chain.keys[ALICE],
                                .limit = LIMIT,
@@ -108,7 +108,7 @@ static struct dsdn_request solved(int person, uint64_t amount, uint64_t time_ms)
                                         {.given = true, .number = SOLUTION}}};
     struct evp h = evp_tagged("dsdn/faucet/1");
     memcpy(r.values[0].id, key_bytes(&chain, person), 32);
-    evp_put(&h, c.genesis.hash, 32);
+    evp_put(&h, c.seq.genesis.hash, 32);
     evp_put(&h, key_bytes(&chain, ALICE), 32);
     evp_put(&h, r.values[0].id, 32);
     evp_number(&h, c.faucet.cooldown_ms, 8);
@@ -142,7 +142,7 @@ static void the_challenge_is_as_documented(void **unused)
                "200 "
                "{'genesis':'%s','faucet':'%s','amount':'5000','cooldown_ms':'60000','time':'1000000','"
                "challenge':'%s','bits':20}",
-               hex_of(c.genesis.hash), hex_of(key_bytes(&chain, ALICE)), hex_of(t.challenge));
+               hex_of(c.seq.genesis.hash), hex_of(key_bytes(&chain, ALICE)), hex_of(t.challenge));
     assert_has(post(r), "nonce 1, 2 events Cache-Control: no-store 202");
     assert_has(calls, "'id':'abab");
 }
@@ -173,8 +173,8 @@ static void what_the_log_would_reject_is_refused(void **unused)
         open_in_log(LIMIT - 1 + i % 3, COOLDOWN_MS - 1 + i / 3);
         if (i != 4) assert_has(pay(BOB, 1), "503 FAUCET_BUSY the faucet is not open");
     }
-    for (c.host.phase = HOST_CATCHING_UP; c.host.phase <= HOST_STALLED; c.host.phase++) {
-        t.halted = c.host.phase == HOST_LIVE;
+    for (c.seq.host.phase = HOST_CATCHING_UP; c.seq.host.phase <= HOST_STALLED; c.seq.host.phase++) {
+        t.halted = c.seq.host.phase == HOST_LIVE;
         assert_has(pay(BOB, 1), "503 FAUCET_BUSY this coordinator cannot publish");
     }
     c.faucet.enabled = false;
@@ -284,7 +284,7 @@ static void the_options_have_defaults(void **unused)
     struct path dir = scratch_make(), file = sub(&dir, "key");
     struct coordinator_options o = {.faucet_key = file.text};
     struct dsdn_sign_key key;
-    c.options = &o;
+    c.seq.options = &o;
     c.faucet = (struct faucet){.enabled = false};
     assert_int_equal(faucet_open(&c, NULL), DSDN_E_USAGE);
     o.listen = "127.0.0.1:0";
@@ -296,7 +296,7 @@ static void the_options_have_defaults(void **unused)
     assert_true(!faucet_open(&c, NULL) && c.faucet.limit == 5 && c.faucet.cooldown_ms == 6000);
     assert_int_equal(chmod(file.text, 0644), 0);
     assert_int_not_equal(faucet_open(&c, NULL), 0);
-    c.options = NULL;
+    c.seq.options = NULL;
     scratch_remove(&dir);
 }
 

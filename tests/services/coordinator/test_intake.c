@@ -87,7 +87,7 @@ INSTEAD(void, routing_set_pool, (struct routing * r, const struct routing_pool *
     mock.pool = pool ? *pool : (struct routing_pool){.self = NULL};
 }
 
-INSTEAD(bool, serve_takes_bundles, (const struct coordinator *self))
+INSTEAD(bool, serve_takes_bundles, (const struct sequencer *self))
 {
     (void)self;
     return !mock.refuses;
@@ -110,11 +110,12 @@ static int begin(void **unused)
 {
     (void)unused;
     memset(&c, 0, sizeof c);
+    c.seq.hooks = coordinator_hooks;
     memset(&mock, 0, sizeof mock);
     memset(bundles, 0, sizeof bundles);
-    c.lines = noted_lines();
-    c.host.has_state = true;
-    c.serve.queue.coordinator = &c;
+    c.seq.lines = noted_lines();
+    c.seq.host.has_state = true;
+    c.seq.serve.queue.sequencer = &c.seq;
     dir = scratch_make();
     forget_lines();
     return 0;
@@ -123,7 +124,7 @@ static int begin(void **unused)
 static int end(void **unused)
 {
     (void)unused;
-    intake_close(&c.file);
+    intake_close(&c.seq.file);
     scratch_remove(&dir);
     return 0;
 }
@@ -136,14 +137,14 @@ static struct dsdn_view first(size_t cnt)
 static void request(struct dsdn_request *r, size_t cnt)
 {
     *r = (struct dsdn_request){.body = (uint8_t *)bundles, .body_len = cnt * LEN};
-    intake_request(&c.serve.queue, r);
+    intake_request(&c.seq.serve.queue, r);
 }
 
 static unsigned post(size_t cnt)
 {
     struct dsdn_request r;
     request(&r, cnt);
-    assert_false(intake_judge(&c.serve.queue));
+    assert_false(intake_judge(&c.seq.serve.queue));
     return mock.status;
 }
 
@@ -154,10 +155,10 @@ static void only_the_operator_sees_local_paths(void **unused)
     bundles[0][0] = DSDN_POOL_UNAVAILABLE;
     assert_int_equal(post(1), 503);
     assert_has(mock.text, "'code':'UNAVAILABLE','message':'writing pool: failed'");
-    assert_has(c.keeping.message, "/srv/dsdn/pool");
+    assert_has(c.seq.keeping.message, "/srv/dsdn/pool");
     bundles[0][0] = DSDN_POOL_KNOWN;
-    assert_true(post(1) == 202 && c.keeping.on && mock.shares == 1);
-    assert_true(post(2) == 202 && !c.keeping.on && mock.shares == 3);
+    assert_true(post(1) == 202 && c.seq.keeping.on && mock.shares == 1);
+    assert_true(post(2) == 202 && !c.seq.keeping.on && mock.shares == 3);
     api_refuse(&r, API_UNAVAILABLE, "creating /srv/dsdn/scheduler");
     assert_has(mock.text, "'detail':'creating scheduler'");
     api_refuse(&r, API_NODE_UNKNOWN, "/a/label");
@@ -183,13 +184,13 @@ static void requests_share_a_turn_of_256_transactions_or_10_ms(void **unused)
     request(&gone, 1000);
     request(&small, 9);
     gone.gone(&gone);
-    assert_true(intake_judge(&c.serve.queue));
+    assert_true(intake_judge(&c.seq.serve.queue));
     assert_true(mock.offers == 256 && mock.syncs == 1 && !small.gone);
     mock.offer_ms = 1;
-    assert_true(intake_judge(&c.serve.queue));
+    assert_true(intake_judge(&c.seq.serve.queue));
     assert_true(mock.offers == 256 + 16 && mock.syncs == 1);
     large.gone(&large);
-    assert_false(intake_judge(&c.serve.queue));
+    assert_false(intake_judge(&c.seq.serve.queue));
 }
 
 static void a_member_is_heard_up_to_a_forgery_or_64_kib(void **unused)
@@ -212,7 +213,7 @@ static void a_member_is_heard_up_to_a_forgery_or_64_kib(void **unused)
     }
     fail_named("sync", DSDN_E_IO);
     assert_false(intake_member(&c, first(0), &deferred));
-    c.host.has_state = false;
+    c.seq.host.has_state = false;
     assert_false(intake_member(&c, first(1), &deferred));
     assert_true(!mock.offers && !mock.shares);
 }
@@ -221,13 +222,13 @@ static void an_own_transaction_counts_once_it_is_synced(void **unused)
 {
     uint8_t id[32];
     (void)unused;
-    assert_true(!intake_own(&c, first(1), id, NULL) && mock.syncs == 1 && mock.shares == 1);
+    assert_true(!intake_own(&c.seq, first(1), id, NULL) && mock.syncs == 1 && mock.shares == 1);
     bundles[0][0] = DSDN_POOL_KNOWN;
-    assert_int_equal(intake_own(&c, first(1), id, NULL), 0);
+    assert_int_equal(intake_own(&c.seq, first(1), id, NULL), 0);
     fail_call(1, DSDN_E_IO);
-    assert_int_equal(intake_own(&c, first(1), id, NULL), DSDN_E_AGAIN);
+    assert_int_equal(intake_own(&c.seq, first(1), id, NULL), DSDN_E_AGAIN);
     bundles[0][0] = DSDN_POOL_MALFORMED;
-    assert_int_equal(intake_own(&c, first(1), id, NULL), DSDN_E_AGAIN);
+    assert_int_equal(intake_own(&c.seq, first(1), id, NULL), DSDN_E_AGAIN);
 }
 
 static void peers_are_answered_with_a_key_that_the_log_names(void **unused)
@@ -237,11 +238,11 @@ static void peers_are_answered_with_a_key_that_the_log_names(void **unused)
     struct pool_answer a;
     (void)unused;
     p2p.routing = (void *)&p2p;
-    c.host.p2p = &p2p;
+    c.seq.host.p2p = &p2p;
     intake_from_peers(&c, true);
     assert_null(mock.pool.key(&c));
-    c.key.public_key[0] = member.key.public_key[0] = 1;
-    assert_ptr_equal(mock.pool.key(&c), &c.key);
+    c.seq.key.public_key[0] = member.key.public_key[0] = 1;
+    assert_ptr_equal(mock.pool.key(&c), &c.seq.key);
     c.committee = &member;
     assert_ptr_equal(mock.pool.key(&c), &member.key);
     is_cut_off = true;
@@ -249,7 +250,7 @@ static void peers_are_answered_with_a_key_that_the_log_names(void **unused)
     is_cut_off = false;
     mock.refuses = true;
     assert_null(mock.pool.key(&c));
-    mock.refuses = c.host.has_state = false;
+    mock.refuses = c.seq.host.has_state = false;
     assert_null(mock.pool.key(&c));
 
     mock.pool.offer(&c, first(1), &a);
@@ -285,9 +286,9 @@ static int read_file(size_t cnt, size_t len, struct dsdn_error *error)
     file = sub(&dir, "bundles");
     spew(file.text, first(cnt).bytes, first(cnt).len);
     assert_int_equal(truncate(file.text, (off_t)len), 0);
-    intake_close(&c.file);
-    int rc = intake_open(&c.file, file.text, error);
-    for (int turn = 0; turn < 8 && !rc; turn++) rc = intake_read(&c.file, &c, &more, error);
+    intake_close(&c.seq.file);
+    int rc = intake_open(&c.seq.file, file.text, error);
+    for (int turn = 0; turn < 8 && !rc; turn++) rc = intake_read(&c.seq.file, &c.seq, &more, error);
     return rc;
 }
 
@@ -310,9 +311,9 @@ static void a_file_waits_for_room_and_stops_at_a_fault(void **unused)
         bundles[1][0] = cases[i].second;
         assert_int_equal(read_file(3, first(3).len, &error), cases[i].rc);
         assert_int_equal(error.code, cases[i].rc);
-        assert_true(c.file.accepted == cases[i].accepted && c.file.known == cases[i].known &&
-                    c.file.refused == cases[i].refused);
-        assert_int_equal(c.file.fd < 0, cases[i].accepted == 2);
+        assert_true(c.seq.file.accepted == cases[i].accepted && c.seq.file.known == cases[i].known &&
+                    c.seq.file.refused == cases[i].refused);
+        assert_int_equal(c.seq.file.fd < 0, cases[i].accepted == 2);
     }
     fail_call(1, DSDN_E_NO_SPACE);
     assert_int_equal(read_file(1, LEN, NULL), DSDN_E_NO_SPACE);
@@ -342,14 +343,14 @@ static void a_pipe_may_deliver_a_transaction_in_pieces(void **unused)
     bool more;
     (void)unused;
     assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
-    c.file = (struct intake){.fd = ends[0], .name = "a pipe"};
-    assert_true(!intake_read(&c.file, &c, &more, NULL) && !more);
+    c.seq.file = (struct intake){.fd = ends[0], .name = "a pipe"};
+    assert_true(!intake_read(&c.seq.file, &c.seq, &more, NULL) && !more);
     assert_int_equal(write(ends[1], bundles, LEN - 1), LEN - 1);
-    assert_true(!intake_read(&c.file, &c, &more, NULL) && more && !mock.offers);
+    assert_true(!intake_read(&c.seq.file, &c.seq, &more, NULL) && more && !mock.offers);
     assert_int_equal(write(ends[1], bundles, 1), 1);
-    assert_true(!intake_read(&c.file, &c, &more, NULL) && c.file.accepted == 1);
+    assert_true(!intake_read(&c.seq.file, &c.seq, &more, NULL) && c.seq.file.accepted == 1);
     close(ends[1]);
-    assert_true(!intake_read(&c.file, &c, &more, NULL) && !more && c.file.fd < 0);
+    assert_true(!intake_read(&c.seq.file, &c.seq, &more, NULL) && !more && c.seq.file.fd < 0);
     assert_int_equal(fcntl(ends[0], F_GETFD), -1);
 }
 
@@ -358,7 +359,7 @@ static void reading_pauses_while_the_pool_is_full(void **unused)
     (void)unused;
     bundles[0][0] = DSDN_POOL_POOL_FULL;
     assert_int_equal(read_file(1, 8 * (size_t)DSDN_BATCH_LIMIT, NULL), 0);
-    assert_in_range(c.file.len, DSDN_BATCH_LIMIT, 2 * DSDN_BATCH_LIMIT);
+    assert_in_range(c.seq.file.len, DSDN_BATCH_LIMIT, 2 * DSDN_BATCH_LIMIT);
 }
 
 int main(void)

@@ -62,8 +62,8 @@ static int begin(void **state)
     memset(&c, 0, sizeof c);
     memset(&m, 0, sizeof m);
     memset(&options, 0, sizeof options);
-    c.options = &options;
-    c.host.options = &options.host;
+    c.seq.options = &options;
+    c.seq.host.options = &options.host;
     c.committee = &m;
     m.c = &c;
     m.key.public_key[0] = 1;
@@ -129,11 +129,11 @@ static void a_seat_on_all_interfaces_is_not_registered(void **state)
     (void)state;
     dir = scratch_make();
     options.host.data = dir.text;
-    c.genesis = chain.log.genesis;
+    c.seq.genesis = chain.log.genesis;
     for (size_t i = 0; i < sizeof seats / sizeof *seats; i++) {
         options.seat = seats[i];
-        c.key = chain.keys[ALICE];
-        assert_int_equal(committee_load(&options, &c.key, &c.committee, NULL), DSDN_OK);
+        c.seq.key = chain.keys[ALICE];
+        assert_int_equal(committee_load(&options, &c.seq.key, &c.committee, NULL), DSDN_OK);
         assert_int_equal(committee_open(&c, NULL), DSDN_E_NO_MEMORY);
         committee_close(c.committee);
         assert_int_equal(registers, i == 0);
@@ -197,7 +197,7 @@ static void a_url_is_listed_until_its_member_withdraws_it_or_is_replaced(void **
 static void the_url_is_told_only_within_the_network(void **state)
 {
     (void)state;
-    memset(c.genesis.hash, 'g', 32);
+    memset(c.seq.genesis.hash, 'g', 32);
     strcpy(c.url, "http://a.test");
     assert_false(hear(DSDN_CARRY_REQUEST, 0, "DSDNURL1gggggggggggggggggggggggggggggggx"));
     assert_false(hear(DSDN_CARRY_REQUEST, 0, "DSDNURL1ggggggggggggggggggggggggggggggggg"));
@@ -213,7 +213,7 @@ static void an_emergency_url_that_may_hold_a_secret_is_not_listed(void **state)
         {"emergency:http://e.test/witness/secret", "\"emergency\":null"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        strcpy(c.outage.layers, cases[i][0]);
+        strcpy(c.seq.outage.layers, cases[i][0]);
         assert_listed(cases[i][1]);
     }
 }

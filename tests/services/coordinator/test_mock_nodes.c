@@ -80,7 +80,7 @@ static int begin(void **unused)
     (void)unused;
     chain_open(&chain, NULL);
     struct dsdn_state *s = chain_state(&chain);
-    c.lines = noted_lines();
+    c.seq.lines = noted_lines();
     m = mock_new(&c);
     mock_node_key("", &key);
     chain_node(&chain, key.public_key, 1, 0, DSDN_NODE_ACTIVE);

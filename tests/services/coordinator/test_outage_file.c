@@ -31,8 +31,8 @@ INSTEAD(int, dsdn_primary_prove, (const struct dsdn_primary_span *heights, struc
 {
     (void)archive;
     assert_true(heights->from == span.from && heights->to == span.to && dsdn_equal32(heights->to_hash, span.hash));
-    assert_true(heights->url == c.options->host.da && heights->token_file == c.options->host.token_file);
-    assert_true(heights->timeout_ms == 5 && heights->genesis == &c.genesis);
+    assert_true(heights->url == c.seq.options->host.da && heights->token_file == c.seq.options->host.token_file);
+    assert_true(heights->timeout_ms == 5 && heights->genesis == &c.seq.genesis);
     *set = signing_set;
     return atomic_load(heights->stop) ? DSDN_E_INTERRUPTED : call_fails("prove", why);
 }
@@ -69,9 +69,9 @@ static int set_up(void **state)
                                                        .timeout_ms = 5};
     struct dsdn_source *source;
     (void)state;
-    c.options = &options;
+    c.seq.options = &options;
     assert_int_equal(dsdn_fixture_source_open(&dsdn_catalogue, DSDN_SOURCE_DIR "/replay-fixtures/v4-delegation", &source, NULL), 0);
-    assert_int_equal(dsdn_genesis_decode(&c.genesis, source->genesis.bytes, source->genesis.len, NULL), 0);
+    assert_int_equal(dsdn_genesis_decode(&c.seq.genesis, source->genesis.bytes, source->genesis.len, NULL), 0);
     for (int i = 0; i < BATCHES; i++) assert_int_equal(dsdn_source_next(source, &buffers[i], &records[i], NULL), 0);
     *state = source;
     dir = scratch_make();
@@ -83,7 +83,7 @@ static int tear_down(void **state)
 {
     for (int i = 0; i < BATCHES; i++) dsdn_buffer_free(&buffers[i]);
     dsdn_source_close(*state);
-    dsdn_genesis_free(&c.genesis);
+    dsdn_genesis_free(&c.seq.genesis);
     scratch_remove(&dir);
     return 0;
 }

@@ -41,32 +41,32 @@ bool drills_on(const struct coordinator *of)
     return (void)of, drill;
 }
 
-uint64_t outage_pending(const struct coordinator *of)
+uint64_t outage_pending(const struct sequencer *of)
 {
     return (void)of, pending;
 }
 
 const struct dsdn_sign_key *committee_member_key(const struct committee *m)
 {
-    return (void)m, &c.key;
+    return (void)m, &c.seq.key;
 }
 
-bool outage_is_manual(const struct coordinator *of)
+bool outage_is_manual(const struct sequencer *of)
 {
     return (void)of, false;
 }
 
-bool outage_orders_batches(const struct coordinator *of)
+bool outage_orders_batches(const struct sequencer *of)
 {
     return (void)of, !is_spare;
 }
 
-bool outage_is_of_posting(const struct coordinator *of)
+bool outage_is_of_posting(const struct sequencer *of)
 {
     return (void)of, only_posting_fails;
 }
 
-enum dsdn_batch_route outage_route(const struct coordinator *of)
+enum dsdn_batch_route outage_route(const struct sequencer *of)
 {
     if (!dsdn_outage_away(&of->outage.rules)) return DSDN_ROUTE_PRIMARY;
     return of->outage.rules.monitor.options.emergency ? DSDN_ROUTE_EMERGENCY : DSDN_ROUTE_QUORUM; /* no validator responds */
@@ -126,15 +126,15 @@ static int begin(void **state)
     net_block(&net, START + 3);
     fol_read(&fol, START + 3);
     file = sub(&fol.dir, "pool");
-    c = (struct coordinator){.lines = &lines, .follow = fol.f, .genesis = net.genesis, .key = net.authority};
-    c.host.phase = HOST_LIVE;
+    c = (struct coordinator){.seq.lines = &lines, .seq.follow = fol.f, .seq.genesis = net.genesis, .seq.key = net.authority};
+    c.seq.host.phase = HOST_LIVE;
     need(dsdn_pool_open(&(struct dsdn_pool_options){.io = &dsdn_io_system,
                                                     .path = file.text,
                                                     .catalogue = &dsdn_catalogue,
                                                     .genesis = net.genesis.hash},
-                        &c.pool, &report, &error));
-    dsdn_outage_init(&c.outage.rules, &(struct dsdn_outage_options){.monitor.quorum = true}, now_ms = 1000);
-    c.outage.rules.monitor.status = DSDN_PRIMARY_DEGRADED;
+                        &c.seq.pool, &report, &error));
+    dsdn_outage_init(&c.seq.outage.rules, &(struct dsdn_outage_options){.monitor.quorum = true}, now_ms = 1000);
+    c.seq.outage.rules.monitor.status = DSDN_PRIMARY_DEGRADED;
     asked = syncs = 0;
     is_spare = only_posting_fails = false;
     outcome = AGREEMENT_OPEN;
@@ -145,7 +145,7 @@ static int end(void **state)
 {
     (void)state;
     markers_close(&c);
-    dsdn_pool_close(c.pool);
+    dsdn_pool_close(c.seq.pool);
     fol_close(&fol);
     net_close(&net);
     return 0;
@@ -161,7 +161,7 @@ static unsigned asked_after(uint64_t ms)
 static uint32_t pooled(void)
 {
     struct dsdn_pool_stats stats;
-    dsdn_pool_stats(c.pool, &stats);
+    dsdn_pool_stats(c.seq.pool, &stats);
     return stats.waiting;
 }
 
@@ -196,9 +196,9 @@ static void given_up(void **state)
     now_ms++;
     assert_int_equal(markers_turn(&c, &error), DSDN_E_NO_MEMORY);
     assert_true(asked_after(2000) == 3 && c.markers.agreement.asking);
-    c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
+    c.seq.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
     assert_true(asked_after(0) == 3 && !c.markers.agreement.asking && !c.markers.trouble.code);
-    c.outage.rules.monitor.status = DSDN_PRIMARY_DEGRADED;
+    c.seq.outage.rules.monitor.status = DSDN_PRIMARY_DEGRADED;
     assert_int_equal(asked_after(0), 4);
 }
 
@@ -206,7 +206,7 @@ static void given_up(void **state)
 static void founder_alone(void **state)
 {
     struct dsdn_state *s = dsdn_engine_state_for_restore(dsdn_follow_engine(fol.f));
-    struct dsdn_monitor_options *layers = &c.outage.rules.monitor.options;
+    struct dsdn_monitor_options *layers = &c.seq.outage.rules.monitor.options;
     (void)state;
     need(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_founder], 1, &error));
     dsdn_sys_founder_insert(s, net.authority.public_key);
@@ -216,7 +216,7 @@ static void founder_alone(void **state)
         layers->emergency = way != 0;
         dsdn_sys_head_edit(s, 0)->founder_m = way == 1 ? 2 : 1;
         dsdn_state_settle(s);
-        c.key = way == 2 ? net.next : net.authority;
+        c.seq.key = way == 2 ? net.next : net.authority;
         fail_call(1, DSDN_E_AUTHORITY);
         asked_after(2000);
         asked_after(0);
@@ -233,8 +233,8 @@ static void while_catching_up(void **state)
     need(dsdn_table_reserve(&s->tables[dsdn_TABLE_fallback], 1, &error));
     dsdn_fallback_edit_indexed(s, dsdn_fallback_insert(s, net.genesis.hash))->state = 3;
     dsdn_state_settle(s);
-    c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
-    c.host.phase = HOST_CATCHING_UP;
+    c.seq.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
+    c.seq.host.phase = HOST_CATCHING_UP;
     pending = 0;
     assert_int_equal(asked_after(2000), 0);
 }
@@ -254,7 +254,7 @@ static void said_by_the_authority(void **state)
     dsdn_fallback_edit_indexed(s, row)->state = 1;
     dsdn_state_settle(s);
     assert_false(markers_say(&c.markers, s, &event, &fields));
-    c.outage.rules.monitor.status = DSDN_PRIMARY_RECOVERING;
+    c.seq.outage.rules.monitor.status = DSDN_PRIMARY_RECOVERING;
     pending = 9;
     assert_true(asked_after(2000) == 1 && markers_say(&c.markers, s, &event, &fields));
     assert_int_equal(event, dsdn_EVENT_reconciliation_started);
@@ -262,9 +262,9 @@ static void said_by_the_authority(void **state)
     dsdn_fallback_edit_indexed(s, row)->state = 2;
     dsdn_fallback_edit(s, row)->pending_cnt = 9;
     dsdn_state_settle(s);
-    c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
-    c.outage.rules.reconciled = 6;
-    c.outage.rules.given_up = 2;
+    c.seq.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
+    c.seq.outage.rules.reconciled = 6;
+    c.seq.outage.rules.given_up = 2;
     pending = 0;
     assert_true(asked_after(2000) == 1 && markers_say(&c.markers, s, &event, &fields));
     const struct dsdn_ev_reconciliation_completed *completed = fields;

@@ -56,8 +56,9 @@ static int set_up(void **unused)
     reset_stubs();
     memset(&t, 0, sizeof t);
     memset(&c, 0, sizeof c);
+    c.seq.hooks = coordinator_hooks;
     t.dir = scratch_make();
-    c.options = &t.options, t.api.c = &c;
+    c.seq.options = &t.options, t.api.c = &c;
     return 0;
 }
 
@@ -101,7 +102,7 @@ static void the_batches_of_drills_are_known_after_a_restart(void **unused)
     drills_open(&c);
     for (uint64_t i = 0; i < 7; i++) assert_int_equal(drills_had(&c, i), i == 3 || i == 5);
     c.drills.rules.phase = DSDN_DRILL_CERTIFIES;
-    assert_false(outage_is_manual(&c));
+    assert_false(outage_is_manual(&c.seq));
 }
 
 static void the_proof_is_served_from_an_open_file(void **unused)
@@ -126,17 +127,17 @@ static void the_dashboard_gets_what_is_known(void **unused)
     static struct p2p p2p;
     struct dsdn_error error;
     struct dashboard_live l = {99, 99, 99, 99, NULL, 99, 99};
-    assert_int_equal(serve_open(&c, &error), DSDN_E_IO);
+    assert_int_equal(coordinator_listen(&c, &error), DSDN_E_IO);
     c.api = &t.api, t.options.api = &api, t.options.proxy = true;
-    assert_true(serve_open(&c, &error) == DSDN_E_USAGE && error.code == DSDN_E_USAGE);
+    assert_true(coordinator_listen(&c, &error) == DSDN_E_USAGE && error.code == DSDN_E_USAGE);
     assert_calls("--listen 0 --port 1");
     t.log = (struct dsdn_follow_status){.settled = 1, .complete = DSDN_HEIGHT_NONE};
     t.dashboard.live(t.dashboard.self, &l);
     assert_true(l.settled == 1 && l.height == 99 && l.head == 99 && !l.trouble && l.soft == 99);
     t.log.complete = 2, t.soft[0].transactions = 5, t.soft[1].transactions = 6;
-    c.host.p2p = &p2p, c.host.health = (struct health){.code = "DISK", .head = 3, .head_ms = ticks_ms - 4};
+    c.seq.host.p2p = &p2p, c.seq.host.health = (struct health){.code = "DISK", .head = 3, .head_ms = ticks_ms - 4};
     t.dashboard.live(t.dashboard.self, &l);
-    assert_true(l.height == 2 && l.head == 3 && l.head_age_ms == 4 && l.trouble == c.host.health.message);
+    assert_true(l.height == 2 && l.head == 3 && l.head_age_ms == 4 && l.trouble == c.seq.host.health.message);
     assert_true(l.soft == 2 && l.soft_transactions == 11);
 }
 

@@ -121,7 +121,7 @@ static void start(void)
 {
     static struct dsdn_lines lines = {.fd = -1};
     static struct coordinator_options options = {.host.data = dir.text};
-    c = (struct coordinator){.options = &options, .lines = &lines};
+    c = (struct coordinator){.seq.options = &options, .seq.lines = &lines};
     assert_int_equal(recovery_open(&c, NULL), 0);
 }
 
@@ -292,7 +292,7 @@ static void a_short_record_or_a_log_on_avail_gives_no_proof(void **state)
     assert_int_equal(recovery_open(&c, NULL), DSDN_E_CHECKSUM);
     assert_int_equal(unlink(sub(&dir, "outages/seen").text), 0);
     start();
-    c.genesis.event.da_chain_id = (struct dsdn_view){(const uint8_t *)"avail-1", 7};
+    c.seq.genesis.event.da_chain_id = (struct dsdn_view){(const uint8_t *)"avail-1", 7};
     read_to(3);
     log_is.durable = 3;
     assert_false(begins());

@@ -48,7 +48,7 @@ static int set_up(void **state)
         chain_node(&chain, nodes[i].id, 1, 0, DSDN_NODE_ACTIVE);
     }
     memset(&c, 0, sizeof c);
-    c.host.has_state = c.prober.enabled = true;
+    c.seq.host.has_state = c.prober.enabled = true;
     c.prober.liveness = (struct dsdn_liveness){.nodes = nodes, .cnt = NODE_CNT, .up = 3, .now.ticks_ms = 100000};
     return 0;
 }
@@ -128,7 +128,7 @@ static void nodes_that_are_not_probed(void **state)
     (void)state;
     node_health_answer(&c, stranger, NULL);
     assert_int_equal(status, 404);
-    c.host.has_state = false;
+    c.seq.host.has_state = false;
     node_health_answer(&c, stranger, NULL);
     says("the log is still being read");
     c.prober = (struct prober){.enabled = false};

@@ -120,7 +120,7 @@ INSTEAD(int, dsdn_hold_begin,
         (struct dsdn_hold * h, const struct dsdn_client_options *client, uint64_t at_ms, ERROR))
 {
     (void)h, (void)at_ms;
-    assert_ptr_equal(client->key, &c.key);
+    assert_ptr_equal(client->key, &c.seq.key);
     seen.holds++;
     return call_fails("hold", why);
 }
@@ -178,9 +178,9 @@ static int begin(void **state)
     assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_chunk], 1, NULL), 0);
     dsdn_chunk_edit(s, dsdn_chunk_insert(s, nodes[1].id))->size = 1;
     memset(&c, 0, sizeof c);
-    memcpy(c.key.public_key, dsdn_head(s)->authority, 32);
+    memcpy(c.seq.key.public_key, dsdn_head(s)->authority, 32);
     c.prober.liveness = (struct dsdn_liveness){.nodes = nodes, .cnt = NODES};
-    c.prober.enabled = c.host.has_state = true;
+    c.prober.enabled = c.seq.host.has_state = true;
     return 0;
 }
 
@@ -231,7 +231,7 @@ static void the_holders_decide_what_a_trial_shows(void **state)
             assert_int_equal(seen.kind, cases[i].kind);
             assert_int_equal(seen.result, passed ? DSDN_PROBE_PASSED : DSDN_PROBE_BAD_REPLICA);
             assert_int_equal(seen.releases, cases[i].planned != DSDN_TRIAL_PLAIN);
-            assert_true(seen.passed == passed && !seen.holds && !seen.checks && seen.key == &c.key);
+            assert_true(seen.passed == passed && !seen.holds && !seen.checks && seen.key == &c.seq.key);
         }
     assert_true(c.prober.isolated_passed == 3 && c.prober.isolated_failed == 5);
 }
@@ -296,7 +296,7 @@ static void only_the_sequencer_runs_trials(void **state)
 {
     (void)state;
     plan(DSDN_TRIAL_ISOLATED);
-    c.key.public_key[0] ^= 1;
+    c.seq.key.public_key[0] ^= 1;
     turn_after(0);
     assert_true(seen.kind == DSDN_TRIAL_NONE && !seen.releases && seen.key == &c.prober.key);
 }
@@ -306,10 +306,10 @@ static void probes_need_a_state_and_a_free_slot(void **state)
     (void)state;
     plan(DSDN_TRIAL_CONTROL);
     given.due = 40;
-    given.check.over = c.host.has_state = false;
+    given.check.over = c.seq.host.has_state = false;
     turn_after(0);
     assert_int_equal(seen.checks, 0);
-    c.host.has_state = true;
+    c.seq.host.has_state = true;
     turn_after(0);
     turn_after(1);
     assert_true(seen.checks == 32 && seen.holds == 4 && given.due == 8);
@@ -345,8 +345,8 @@ static void a_change_of_health_is_logged_once(void **state)
                  {{.isolation.evidence = DSDN_ISOLATION_EVIDENCE}, "isolation probes"},
                  {{.isolation.evidence = DSDN_ISOLATION_EVIDENCE}, NULL}};
     (void)state;
-    c.host.lines = logged_lines();
-    c.lines = &c.host.lines;
+    c.seq.host.lines = logged_lines();
+    c.seq.lines = &c.seq.host.lines;
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         plan(DSDN_TRIAL_PLAIN);
         given.after = &steps[i].after;
@@ -380,7 +380,7 @@ static void a_single_run_and_a_mock_network_do_not_probe(void **state)
         struct dsdn_authority_options authority = {.liveness = NULL};
         bool probes = i < 2;
         memset(&c.prober, 0, sizeof c.prober);
-        c.options = &options[i];
+        c.seq.options = &options[i];
         assert_int_equal(prober_open(&c, &authority, NULL), 0);
         assert_true(authority.heals_node == 32 && authority.heal_bytes == 4 << 20);
         assert_ptr_equal(authority.liveness, probes ? &c.prober.liveness : NULL);

@@ -74,7 +74,8 @@ static int set_up(void **unused)
     (void)unused;
     chain_open(&chain, NULL);
     memset(&c, 0, sizeof c);
-    c.options = &options;
+    c.seq.hooks = coordinator_hooks;
+    c.seq.options = &options;
     return 0;
 }
 
@@ -88,10 +89,10 @@ static int tear_down(void **unused)
 static void the_event_stream_has_no_local_paths(void **unused)
 {
     (void)unused;
-    assert_int_equal(serve_open(&c, NULL), 0);
-    dsdn_line(&c.host.lines, DSDN_INFO, "pool", "opened /srv/dsdn/pool");
+    assert_int_equal(coordinator_listen(&c, NULL), 0);
+    dsdn_line(&c.seq.host.lines, DSDN_INFO, "pool", "opened /srv/dsdn/pool");
     assert_has(output, "'message':'opened pool'}");
-    dsdn_line(&c.host.lines, DSDN_INFO, "pool", "closed");
+    dsdn_line(&c.seq.host.lines, DSDN_INFO, "pool", "closed");
     assert_has(output, "'message':'closed'}");
 }
 
@@ -109,7 +110,7 @@ static void declare(uint64_t sequence, uint8_t signer, uint8_t root)
 
 static void snapshots_are_listed_newest_first_with_their_signers(void **unused)
 {
-    struct checkpoints *k = &c.host.checkpoints;
+    struct checkpoints *k = &c.seq.host.checkpoints;
     struct dsdn_request r = {.values = {{.number = 9}}};
     (void)unused;
     k->kept[0] = (struct kept_checkpoint){
@@ -181,8 +182,8 @@ STUB_VOID(checkpoints_path,
 STUB(int, checkpoints_open, (struct checkpoints * k, ERROR), DSDN_OK)
 STUB(struct dsdn_view, dsdn_declarer_next,
      (struct dsdn_declarer * d, struct dsdn_follow *follow, const struct dsdn_sign_key *key, uint64_t now_ms),
-     called(key == &c.key ? "sequencer" : "member"), (struct dsdn_view){.len = declaration_len})
-STUB(int, intake_own, (struct coordinator * self, struct dsdn_view bundle, uint8_t id[32], ERROR),
+     called(key == &c.seq.key ? "sequencer" : "member"), (struct dsdn_view){.len = declaration_len})
+STUB(int, intake_own, (struct sequencer * self, struct dsdn_view bundle, uint8_t id[32], ERROR),
      called("intake %zu", bundle.len), DSDN_OK)
 STUB(struct dsdn_da_health, dsdn_da_health, (const struct dsdn_da *da),
      (struct dsdn_da_health){.too_old = too_old})
@@ -201,7 +202,7 @@ static void a_checkpoint_is_served_in_ranges(void **unused)
     struct dsdn_request r;
     char piece[2];
     dir = scratch_make();
-    c.host.checkpoints =
+    c.seq.host.checkpoints =
         (struct checkpoints){.data = dir.text, .cnt = 1, .kept = {{.offered.declared.sequence = 9}}};
     spew_private(sub(&dir, "8.checkpoint").text, "not listed");
     spew_private(sub(&dir, "9.checkpoint").text, "abcdef");
@@ -227,11 +228,11 @@ static void the_genesis_and_the_public_node_are_offered(void **unused)
                                                  .host.coordinator = "http://a.test"};
     struct dsdn_request r = {.state = NULL};
     char piece[8];
-    c.options = &options, c.genesis = chain.log.genesis, c.lines = noted_lines();
-    int64_t every = dsdn_genesis_parameter(&c.genesis.event, DSDN_PARAMETER_attest_every);
+    c.seq.options = &options, c.seq.genesis = chain.log.genesis, c.seq.lines = noted_lines();
+    int64_t every = dsdn_genesis_parameter(&c.seq.genesis.event, DSDN_PARAMETER_attest_every);
     for (int64_t hours = 84; hours <= 85; hours++) { /* half of Celestia's week */
         options.idle_ms = (uint32_t)(hours * 3600000 / every);
-        joining_close(&c);
+        dsdn_text_free(&c.seq.genesis_json);
         assert_int_equal(joining_open(&c, NULL), 0);
         assert_int_equal(count_in(said, "lower --idle"), hours > 84);
         assert_int_not_equal(c.joining.others.cnt, 0);
@@ -240,12 +241,12 @@ static void the_genesis_and_the_public_node_are_offered(void **unused)
     assert_has(output, "'public_da':'http://da.test'");
     joining_genesis(&c, &r);
     assert_int_equal(read_stream(&r, 0, piece, 8), 8);
-    assert_true(read_stream(&r, c.joining.genesis.len - 2, piece, 8) == 2 && memcmp(piece, "}\n", 2) == 0);
-    assert_true(read_stream(&r, c.joining.genesis.len, piece, 8) == DSDN_STREAM_END);
-    joining_close(&c);
+    assert_true(read_stream(&r, c.seq.genesis_json.len - 2, piece, 8) == 2 && memcmp(piece, "}\n", 2) == 0);
+    assert_true(read_stream(&r, c.seq.genesis_json.len, piece, 8) == DSDN_STREAM_END);
+    dsdn_text_free(&c.seq.genesis_json);
     options.public_da = "ftp://da.test";
     assert_int_not_equal(joining_open(&c, NULL), 0);
-    joining_close(&c);
+    dsdn_text_free(&c.seq.genesis_json);
 }
 
 static void members_get_declarations_and_are_asked_for_checkpoints(void **unused)
@@ -256,7 +257,7 @@ static void members_get_declarations_and_are_asked_for_checkpoints(void **unused
     joining_declare(&c);
     joining_turn(&c);
     assert_calls("sequencer");
-    c.committee = &member, declaration_len = 7, c.host.has_state = true, too_old = true;
+    c.committee = &member, declaration_len = 7, c.seq.host.has_state = true, too_old = true;
     joining_declare(&c);
     joining_turn(&c);
     assert_calls("member intake 7 after 2");

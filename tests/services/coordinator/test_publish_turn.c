@@ -51,13 +51,13 @@ STUB(int, dsdn_submitter_post,
 STUB(int, dsdn_submitter_run, (struct dsdn_submitter * s, uint64_t head, uint32_t ms, ERROR), DSDN_OK)
 STUB(struct dsdn_view, committee_word, (struct committee * m, uint64_t height),
      (struct dsdn_view){.len = mock.word_len})
-STUB(bool, outage_saves, (const struct coordinator *self), mock.away)
-STUB(bool, outage_publishes, (const struct coordinator *self), !mock.away)
-STUB(int, outage_offer, (struct coordinator * self, ERROR), DSDN_OK)
-STUB(uint32_t, outage_post, (struct coordinator * self, struct dsdn_view *blobs, ERROR), mock.certified)
+STUB(bool, outage_saves, (const struct sequencer *self), mock.away)
+STUB(bool, outage_publishes, (const struct sequencer *self), !mock.away)
+STUB(int, outage_offer, (struct sequencer * self, ERROR), DSDN_OK)
+STUB(uint32_t, outage_post, (struct sequencer * self, struct dsdn_view *blobs, ERROR), mock.certified)
 STUB(bool, host_awaits_stored_batches, (const struct host *h, uint64_t since_ms), mock.awaits_stored)
 STUB(bool, backfill_busy, (const struct backfill *b), mock.backfilling)
-STUB(int, backfill_post, (struct coordinator * self, uint32_t taken, ERROR),
+STUB(int, backfill_post, (struct sequencer * self, uint32_t taken, ERROR),
      (mock.backfilled = taken, DSDN_OK))
 
 INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_follow_status *out))
@@ -75,7 +75,7 @@ INSTEAD(void, dsdn_publisher_posted, (struct dsdn_publisher * p, uint64_t height
     mock.publisher_height = height;
 }
 
-INSTEAD(void, outage_posted, (struct coordinator * self, uint64_t height))
+INSTEAD(void, outage_posted, (struct sequencer * self, uint64_t height))
 {
     mock.outage_height = height;
 }
@@ -91,9 +91,10 @@ static void turn(void)
 {
     mock.posted = mock.backfilled = 0;
     mock.publisher_height = mock.outage_height = mock.word_height = UNTOLD;
-    c.lines = noted_lines();
+    c.seq.lines = noted_lines();
+    c.seq.hooks = coordinator_hooks;
     chain_open(&chain, NULL);
-    assert_int_equal(publish_turn(&c, NULL), DSDN_OK);
+    assert_int_equal(publish_turn(&c.seq, NULL), DSDN_OK);
     chain_close(&chain);
 }
 
@@ -105,7 +106,7 @@ static void the_result_goes_to_whoever_posted(void **unused)
             uint64_t height = failed ? 0 : HEIGHT;
             mock.submit.phase = failed ? DSDN_SUBMIT_FAILED : DSDN_SUBMIT_DONE;
             mock.posting = poster == 0;
-            c.outage.rules.posting = poster == 1;
+            c.seq.outage.rules.posting = poster == 1;
             turn();
             assert_int_equal(mock.publisher_height, poster == 0 ? height : UNTOLD);
             assert_int_equal(mock.outage_height, poster == 1 ? height : UNTOLD);
@@ -138,11 +139,11 @@ static void certified_batches_go_first_and_a_ceremony_message_has_room(void **un
 
 static void after_a_restart_nothing_is_published_before_the_first_head_is_read(void **unused)
 {
-    c.first_head = 10;
-    for (c.saw_height = 9; c.saw_height <= 10; c.saw_height++) {
-        mock.away = c.saw_height == 9;
+    c.seq.first_head = 10;
+    for (c.seq.saw_height = 9; c.seq.saw_height <= 10; c.seq.saw_height++) {
+        mock.away = c.seq.saw_height == 9;
         turn();
-        assert_true(mock.view.head_height == (c.saw_height < 10 ? UINT64_MAX : 0) &&
+        assert_true(mock.view.head_height == (c.seq.saw_height < 10 ? UINT64_MAX : 0) &&
                     mock.view.saves == mock.away);
     }
     assert_int_equal(mock.bytes_max, DSDN_SUBMIT_BYTES_MAX - 4096);
@@ -150,7 +151,7 @@ static void after_a_restart_nothing_is_published_before_the_first_head_is_read(v
     turn();
     assert_int_equal(mock.view.head_height, UINT64_MAX);
     mock.awaits_stored = false;
-    c.first_head = 0;
+    c.seq.first_head = 0;
     turn();
     assert_int_equal(mock.view.head_height, UINT64_MAX);
 }

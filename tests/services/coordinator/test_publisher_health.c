@@ -129,11 +129,12 @@ static int begin(void **unused)
     (void)unused;
     chain_open(&chain, NULL);
     memset(&c, 0, sizeof c);
+    c.seq.hooks = coordinator_hooks;
     memset(&mock, 0, sizeof mock);
     memset(&member, 0, sizeof member);
     member.c = &c;
-    c.lines = noted_lines();
-    c.key.public_key[0] = 1;
+    c.seq.lines = noted_lines();
+    c.seq.key.public_key[0] = 1;
     return 0;
 }
 
@@ -150,7 +151,7 @@ static struct health health;
 static const char *reason(void)
 {
     health.code = NULL;
-    coordinator_health(&c, &health);
+    publish_health(&c.seq, &health);
     return health.code ? health.code : "";
 }
 
@@ -180,7 +181,7 @@ static void readiness_follows_the_publisher_and_its_posts(void **unused)
     }
 
     static struct dsdn_da own_node;
-    c.da = &own_node;
+    c.seq.da = &own_node;
     mock.publisher.state = DSDN_PUBLISHER_PUBLISHING;
     mock.reading = (struct dsdn_da_health){.cannot_post = true}; /* it reads from peers */
     assert_string_equal(reason(), "POSTING");
@@ -205,14 +206,14 @@ static void transactions_are_taken_if_somebody_will_publish_them(void **unused)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         for (size_t k = 0; k < 3; k++) {
             mock.publisher.state = cases[i].state;
-            memcpy(c.key.public_key, keys[k], 32);
-            assert_int_equal(serve_takes_bundles(&c), k < 2 ? cases[i].if_named : cases[i].otherwise);
+            memcpy(c.seq.key.public_key, keys[k], 32);
+            assert_int_equal(serve_takes_bundles(&c.seq), k < 2 ? cases[i].if_named : cases[i].otherwise);
         }
     c.courier = &member;
-    c.genesis.event.coordinator = member.key.public_key;
-    assert_false(serve_takes_bundles(&c));
+    c.seq.genesis.event.coordinator = member.key.public_key;
+    assert_false(serve_takes_bundles(&c.seq));
     mock.present = mock.members.cnt = 3;
-    assert_true(serve_takes_bundles(&c));
+    assert_true(serve_takes_bundles(&c.seq));
     assert_string_equal(reason(), "");
 }
 
@@ -301,38 +302,38 @@ static void see(uint64_t height, uint64_t head)
 {
     struct dsdn_da_blob blobs[2] = {{.bytes = NULL}, {.bytes = (const uint8_t *)"x", .len = 1}};
     mock.head.height = head;
-    publish_saw(&c, &(struct dsdn_da_height){
+    publish_saw(&c.seq, &(struct dsdn_da_height){
                         .height = height, .time_ms = 1000 * height, .blobs = blobs, .blob_cnt = 2});
 }
 
 static void a_height_is_new_once_and_has_the_lag_from_before_it(void **unused)
 {
     (void)unused;
-    c.origin_lag = 20;
+    c.seq.origin_lag = 20;
     chain_set(&chain, "origin_lag_max", 30);
     see(10, 9); /* the node is behind the cache */
-    assert_true(!c.first_head && mock.origin_lag == 20 && mock.heights == 1);
+    assert_true(!c.seq.first_head && mock.origin_lag == 20 && mock.heights == 1);
     see(10, 11);
     assert_true(mock.origin_lag == 30 && mock.heights == 1 && mock.blobs == 2);
     see(11, 11);
     see(12, 15);
-    assert_true(c.first_head == 11 && mock.heights == 3);
+    assert_true(c.seq.first_head == 11 && mock.heights == 3);
 }
 
 static void publishing_is_done_when_nothing_is_left(void **unused)
 {
     (void)unused;
     for (int left = 0; left < 5; left++) {
-        c.host.has_state = left != 1;
+        c.seq.host.has_state = left != 1;
         mock.pool.waiting = left == 2;
         mock.publisher.flight = left == 3;
         mock.publisher.posting = left == 4;
-        assert_int_equal(publish_done(&c), !left);
+        assert_int_equal(publish_done(&c.seq), !left);
     }
-    assert_false(publish_lags(&c));
-    c.host.follower.fallback.resuming = true;
-    assert_true(publish_lags(&c));
-    assert_int_equal(publish_turn(&c, NULL), 0); /* it does not touch the publisher */
+    assert_false(publish_lags(&c.seq));
+    c.seq.host.follower.fallback.resuming = true;
+    assert_true(publish_lags(&c.seq));
+    assert_int_equal(publish_turn(&c.seq, NULL), 0); /* it does not touch the publisher */
 }
 
 static void a_member_promises_only_after_an_included_parent(void **unused)
@@ -344,15 +345,15 @@ static void a_member_promises_only_after_an_included_parent(void **unused)
     for (int i = 0; i < 8; i++)
         mock.locks[i] = (struct dsdn_signed){.bytes = i == 3 ? NULL : chain.log.batch, .len = mock.batch.len};
     mock.publisher.next = 5, mock.publisher.flight = 3;
-    c.host.p2p = &p2p;
-    publish_promises(&c);
-    assert_true(mock.promises == 2 && mock.promiser == &c.key);
+    c.seq.host.p2p = &p2p;
+    publish_promises(&c.seq);
+    assert_true(mock.promises == 2 && mock.promiser == &c.seq.key);
     c.committee = &member;
     mock.log.next = 1;
-    publish_promises(&c);
+    publish_promises(&c.seq);
     assert_int_equal(mock.promises, 2);
     mock.log.included = 1;
-    publish_promises(&c);
+    publish_promises(&c.seq);
     assert_true(mock.promises == 3 && mock.promiser == &member.key);
 }
 
@@ -382,17 +383,17 @@ static void a_rival_has_signed_since_the_start_with_this_key(void **unused)
                                batch);
             dsdn_batch_hash(batch, mock.locks[4].lock.hash);
             mock.locks[4].lock.hash[0] ^= !cases[i].locked;
-            c.first_head = cases[i].first_head;
+            c.seq.first_head = cases[i].first_head;
             c.committee = cases[i].seated ? &member : NULL;
-            c.rival.trouble.on = false;
-            rival_look(&c, &e);
-            assert_int_equal(c.rival.trouble.on, cases[i].rival);
+            c.seq.rival.trouble.on = false;
+            rival_look(&c.seq, &e);
+            assert_int_equal(c.seq.rival.trouble.on, cases[i].rival);
         }
     mock.publisher.state = DSDN_PUBLISHER_CATCHING_UP;
     assert_string_equal(reason(), "CATCHING_UP");
     mock.publisher.state = DSDN_PUBLISHER_PUBLISHING;
     for (mock.log.newest.height = 150; mock.log.newest.height <= 151; mock.log.newest.height++) {
-        rival_turn(&c);
+        rival_turn(&c.seq);
         assert_string_equal(reason(), mock.log.newest.height == 150 ? "KEY_IN_USE" : "");
     }
 }

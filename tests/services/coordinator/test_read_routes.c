@@ -12,7 +12,7 @@
 static struct dsdn_state world;
 static const struct coordinator_options options = {.api = &(struct coordinator_api){.fallback = false}};
 static struct api api;
-static struct coordinator c = {.options = &options, .api = &api};
+static struct coordinator c = {.seq.options = &options, .api = &api};
 static unsigned status, reads;
 static uint8_t branch; /* changes every batch, as a rollback can */
 static char answer[1 << 16];
@@ -42,7 +42,7 @@ INSTEAD(enum dsdn_finality, dsdn_sequencer_finality, (const struct dsdn_sequence
     return (void)s, (void)sequence, DSDN_FINALITY_QUORUM;
 }
 
-INSTEAD(uint64_t, outage_pending, (const struct coordinator *self))
+INSTEAD(uint64_t, outage_pending, (const struct sequencer *self))
 {
     return (void)self, 300;
 }

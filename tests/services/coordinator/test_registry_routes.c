@@ -137,10 +137,11 @@ static int set_up(void **unused)
     reset_stubs();
     memset(&t, 0, sizeof t);
     memset(&c, 0, sizeof c);
+    c.seq.hooks = coordinator_hooks;
     t.dir = scratch_make();
     t.options.host.data = t.dir.text;
     t.user.public_key[0] = 0x77;
-    c.options = &t.options;
+    c.seq.options = &t.options;
     c.api = &api;
     api = (struct api){.c = &c, .mock = (void *)&t};
     world_begin(&world, 5);
@@ -373,7 +374,7 @@ static void a_node_is_found_by_key_or_by_a_unique_label(void **unused)
     assert_has(get(api_object_one, "file"), "400 {'code':'BAD_ID'");
     assert_has(get(api_object_one, memset((char[65]){0}, 'z', 64)), "BAD_ID");
     assert_has(get(serve_node_health, "b"), "CATCHING_UP");
-    c.host.has_state = true;
+    c.seq.host.has_state = true;
     assert_has(get(serve_node_health, "twin"), "AMBIGUOUS");
     assert_calls("");
     get(serve_node_health, "b");
@@ -562,16 +563,16 @@ static void the_system_is_described(void **unused)
     static struct dsdn_da da = {.name = "da.test"};
     struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&world, 0);
     head->version = DSDN_PROTOCOL(3, 2, 1), head->authority[0] = 4, head->event_count = 5;
-    c.da = &da;
-    c.genesis.hash[0] = 6;
-    c.genesis.event.network_id = (struct dsdn_view){(const uint8_t *)"net", 3};
-    c.host.health = (struct health){.begun_ms = ticks_ms - 7, .head = 8};
+    c.seq.da = &da;
+    c.seq.genesis.hash[0] = 6;
+    c.seq.genesis.event.network_id = (struct dsdn_view){(const uint8_t *)"net", 3};
+    c.seq.host.health = (struct health){.begun_ms = ticks_ms - 7, .head = 8};
     assert_has(get(api_system, NULL),
                "'network':'net','mock_da':true},'details':{'genesis':'06%062d','protocol':'3.2.1','da':'da."
                "test','authority':'04%062d','events':5,'uptime_ms':7}",
                0, 0);
     assert_has(get(api_system, ""), "CATCHING_UP");
-    c.host.has_state = true;
+    c.seq.host.has_state = true;
     api.mock = NULL;
     assert_has(get(api_system, ""), "'nonce':0}");
     assert_has(t.answer, "'mock_da':false");
@@ -583,7 +584,7 @@ static void the_system_is_described(void **unused)
     assert_has(get(serve_ready, NULL),
                "'uptime_ms':7,'head':8,'ready':true,'reason':null,'nodes':3,'objects':1}");
     assert_has(t.answer, "{'ok':true}");
-    c.host.health.code = "DISK";
+    c.seq.host.health.code = "DISK";
     assert_has(get(serve_ready, NULL), "503 {");
     assert_has(t.answer, "{'ok':false}");
     assert_has(get(serve_health, NULL), "200 {'alive':true,'summary':{'ok':true}");
@@ -596,7 +597,7 @@ static void only_a_mock_network_restricts_the_routes_that_sign(void **unused)
 {
     for (int mock = 0; mock < 2; mock++) {
         int restricted = 0;
-        for (const struct dsdn_route *r = serve_routes(&c.serve.openapi, true, mock); r->method; r++)
+        for (const struct dsdn_route *r = serve_routes(&c.seq.serve.openapi, true, mock); r->method; r++)
             restricted += r->admin;
         assert_int_equal(restricted, mock ? 9 : 4);
     }
@@ -665,7 +666,7 @@ static void a_blob_is_posted_outside_the_namespace_of_the_log(void **unused)
     static const uint8_t ns[DSDN_NAMESPACE_LEN] = {[DSDN_NAMESPACE_LEN - 1] = 5};
     static const char body[] = "{'data':'aGk='}";
     static struct dsdn_da da = {.name = "da.test"};
-    c.da = &da, c.genesis.event.da_namespace = ns;
+    c.seq.da = &da, c.seq.genesis.event.da_namespace = ns;
     for (size_t i = 0; i < COUNT(malformed); i++)
         assert_has(post(api_da_post, NULL, "%s", malformed[i]), "400 {");
     assert_has(post(api_da_post, NULL, "%s", body), "503 {");
@@ -692,7 +693,7 @@ static void a_blob_is_posted_outside_the_namespace_of_the_log(void **unused)
 
 static void routes_that_need_no_state_are_served_while_the_log_is_read(void **unused)
 {
-    for (const struct dsdn_route *r = serve_routes(&c.serve.openapi, true, false); r->method; r++) {
+    for (const struct dsdn_route *r = serve_routes(&c.seq.serve.openapi, true, false); r->method; r++) {
         if (r->answer == faucet_pay || r->answer == faucet_challenge) assert_true(r->any_origin);
         if (r->any_phase && r->answer != serve_dashboard) called("%s", r->path);
     }

@@ -89,7 +89,7 @@ INSTEAD(const struct trail_write *, trail_write_find, (const struct trail *t, co
     return earlier;
 }
 
-INSTEAD(bool, serve_takes_bundles, (const struct coordinator *self))
+INSTEAD(bool, serve_takes_bundles, (const struct sequencer *self))
 {
     (void)self;
     return publishes;
@@ -108,6 +108,7 @@ static int begin(void **state)
     chain_open(&chain, NULL);
     chain_node(&chain, key_bytes(&chain, NODE), 1, 0, DSDN_NODE_ACTIVE);
     c.api = &api;
+    c.seq.hooks = coordinator_hooks;
     api.c = &c;
     publishes = true;
     earlier = NULL;

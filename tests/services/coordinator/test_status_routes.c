@@ -19,7 +19,7 @@
 static struct chain chain;
 static struct coordinator c;
 static struct coordinator_api settings;
-static struct fallback *const layers = &c.host.follower.fallback;
+static struct fallback *const layers = &c.seq.host.follower.fallback;
 static char output[8192];
 static struct {
     struct dsdn_follow_status log;
@@ -52,10 +52,10 @@ RETURNS(struct dsdn_submitter_spent, dsdn_submitter_spent, const struct dsdn_sub
         (struct dsdn_submitter_spent){.submissions = 51, .bytes = 52, .utia = 53})
 RETURNS(struct dsdn_row_fee_total, dsdn_fee_totals, const struct dsdn_state *self,
         (struct dsdn_row_fee_total){.fees = 61, .publisher_fees = 62, .publisher_rewards = 63})
-RETURNS(uint64_t, outage_pending, const struct coordinator *self, mock.pending)
+RETURNS(uint64_t, outage_pending, const struct sequencer *self, mock.pending)
 RETURNS(bool, outage_routes, const struct outage *self, mock.away)
 RETURNS(uint8_t, fallback_quorum_percent, const struct fallback *self, 67)
-RETURNS(struct dsdn_da *, fallback_quorum, const struct fallback *self, mock.quorum ? c.da : NULL)
+RETURNS(struct dsdn_da *, fallback_quorum, const struct fallback *self, mock.quorum ? c.seq.da : NULL)
 FILLS(dsdn_follow_status, dsdn_follow, mock.log)
 FILLS(dsdn_publisher_status, dsdn_publisher, mock.publisher)
 FILLS(dsdn_pool_stats, dsdn_pool, mock.pool)
@@ -82,15 +82,16 @@ static int set_up(void **unused)
     (void)unused;
     chain_open(&chain, NULL);
     memset(&c, 0, sizeof c);
+    c.seq.hooks = coordinator_hooks;
     memset(&mock, 0, sizeof mock);
     settings = (struct coordinator_api){.fallback_type = "none"};
     api.c = &c;
     c.api = &api;
-    c.options = &options;
-    c.da = &da;
-    c.outage.rules.monitor.forced = -1;
-    c.genesis = chain.log.genesis;
-    layers->router = &c.host.follower.router;
+    c.seq.options = &options;
+    c.seq.da = &da;
+    c.seq.outage.rules.monitor.forced = -1;
+    c.seq.genesis = chain.log.genesis;
+    layers->router = &c.seq.host.follower.router;
     ticks_ms = 1000, unix_ms = 5000;
     return 0;
 }
@@ -135,7 +136,7 @@ static void the_status_has_each_counter(void **unused)
                                                     .abandoned = 27,
                                                     .posting = true};
     mock.pending = 31;
-    c.host.health = (struct health){.begun_ms = 100, .head = 4, .head_ms = 800};
+    c.seq.host.health = (struct health){.begun_ms = 100, .head = 4, .head_ms = 800};
     dsdn_sys_head_edit(chain_state(&chain), 0)->event_count = 5;
     const char *text = status();
     assert_has(text, "'uptime_ms':900,");
@@ -171,8 +172,8 @@ static void the_status_has_the_last_drill(void **unused)
 static void messages_have_no_local_paths(void **unused)
 {
     (void)unused;
-    c.host.health = (struct health){.code = "DISK", .message = "writing /srv/dsdn/a"};
-    c.host.reading = (struct dsdn_trouble){.on = true, .message = "writing /srv/dsdn/b"};
+    c.seq.host.health = (struct health){.code = "DISK", .message = "writing /srv/dsdn/a"};
+    c.seq.host.reading = (struct dsdn_trouble){.on = true, .message = "writing /srv/dsdn/b"};
     mock.posting = (struct dsdn_submitter_trouble){.cnt = 2, .meaning.advice = "pay"};
     dsdn_fail(&mock.posting.error, DSDN_E_IO, "writing /srv/dsdn/c");
     dsdn_fail(&c.markers.trouble, DSDN_E_IO, "writing /srv/dsdn/d");
@@ -181,7 +182,7 @@ static void messages_have_no_local_paths(void **unused)
     assert_has(status(), "'advice':'pay'}");
     assert_has(get(api_da_routing), "'healthy':false,'trouble':'writing a'");
     assert_has(get(api_fallback_status), "'reason':'writing a'");
-    c.host.health.code = NULL;
+    c.seq.host.health.code = NULL;
     assert_has(get(api_da_routing), "'primary':'primary.test','healthy':true,'trouble':null");
     assert_has(get(api_fallback_status), "'reason':null");
 
@@ -207,7 +208,7 @@ static void the_route_has_a_reason(void **unused)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         layers->cnt = cases[i].layers;
         mock.pending = cases[i].pending;
-        c.outage.rules.monitor.forced = cases[i].manual ? DSDN_PRIMARY_DEGRADED : -1;
+        c.seq.outage.rules.monitor.forced = cases[i].manual ? DSDN_PRIMARY_DEGRADED : -1;
         mock.away = cases[i].away;
         assert_has(get(api_da_routing), "%s", cases[i].routing);
         assert_has(get(api_fallback_reconcile), "%s", cases[i].reconcile);
@@ -219,9 +220,9 @@ static void the_route_has_a_reason(void **unused)
 
 static void the_fallback_status_has_the_values_in_effect(void **unused)
 {
-    struct dsdn_monitor *m = &c.outage.rules.monitor;
+    struct dsdn_monitor *m = &c.seq.outage.rules.monitor;
     (void)unused;
-    c.host.health.begun_ms = 100;
+    c.seq.host.health.begun_ms = 100;
     assert_has(get(api_fallback_status), "'enabled':false,'type':'none','configured':false");
     assert_has(output, "'pending':null");
     assert_has(output, "'celestia_last_success':4100,");
@@ -230,10 +231,10 @@ static void the_fallback_status_has_the_values_in_effect(void **unused)
     settings = (struct coordinator_api){.quorum_validators = "q", .emergency_url = "e"};
     layers->cnt = 1;
     assert_has(get(api_fallback_status), "'enabled':true,'type':'emergency','configured':true");
-    mock.quorum = c.host.has_state = true;
-    c.host.health = (struct health){.head = 7, .head_ms = 800, .interval_ms = 6};
+    mock.quorum = c.seq.host.has_state = true;
+    c.seq.host.health = (struct health){.head = 7, .head_ms = 800, .interval_ms = 6};
     m->options.warning_ms = 1, m->options.fallback_ms = 2000, m->options.emergency_ms = 3000;
-    m->options.look_ms = 4, m->since_ms = 300, c.outage.rules.options.batches = 5;
+    m->options.look_ms = 4, m->since_ms = 300, c.seq.outage.rules.options.batches = 5;
     assert_has(get(api_fallback_status), "'type':'quorum'");
     assert_has(output, "'pending':0}");
     assert_has(output, "'celestia_last_blob_height':7,'celestia_last_success':4800,'celestia_latency_ms':6,");
@@ -245,15 +246,15 @@ static void the_fallback_status_has_the_values_in_effect(void **unused)
 static void reconciling_ends_the_pause(void **unused)
 {
     (void)unused;
-    c.outage.rules = (struct dsdn_outage){.again_ms = 9000, .reconciled = 1, .given_up = 3};
-    mock.pending = 2, c.outage.reconciled_ms = 4;
+    c.seq.outage.rules = (struct dsdn_outage){.again_ms = 9000, .reconciled = 1, .given_up = 3};
+    mock.pending = 2, c.seq.outage.reconciled_ms = 4;
     settings = (struct coordinator_api){
         .reconcile_batch = 5, .reconcile_retries = 6, .reconcile_delay_ms = 7, .reconcile_parallel = true};
     assert_has(get(api_fallback_reconcile), "200 {'summary':{'reconciled':1,'pending':2,");
     assert_has(
         output,
         "'failed':3,'last_reconcile':4,'batch_size':5,'max_retries':6,'retry_delay_ms':7,'parallel':true");
-    assert_int_equal(c.outage.rules.again_ms, 0);
+    assert_int_equal(c.seq.outage.rules.again_ms, 0);
 }
 
 static void consistency_is_unknown_until_something_is_compared(void **unused)
@@ -303,7 +304,7 @@ static const char *samples(void)
     struct dsdn_text *t = fresh_text();
     char *at = text, *rest;
     bool counter = false;
-    c.host.service = &service;
+    c.seq.host.service = &service;
     coordinator_metrics(&c, t);
     for (char *line = strtok_r(t->bytes, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         if (strstr(line, "# TYPE")) counter = strstr(line, " counter");
@@ -322,14 +323,14 @@ static void each_metric_has_its_own_source(void **unused)
         "5 figures node_health_metrics committee_metrics host_write_chain_metrics host_write_peer_metrics");
     assert_has(samples(), "drill_good 0,");
     assert_has(samples(), "fallback_active 0,");
-    ticks_ms = 9000, c.host.health = (struct health){.head = 1, .head_ms = 7000, .answered_ms = 6000};
+    ticks_ms = 9000, c.seq.host.health = (struct health){.head = 1, .head_ms = 7000, .answered_ms = 6000};
     mock.log = (struct dsdn_follow_status){.rollbacks = 7, .refused = 9};
-    dsdn_sys_head_edit(chain_state(&chain), 0)->event_count = 6, c.evidence = 8, c.self_dealing = 10;
+    dsdn_sys_head_edit(chain_state(&chain), 0)->event_count = 6, c.seq.evidence = 8, c.self_dealing = 10;
     mock.pool = (struct dsdn_pool_stats){.waiting = 11, .waiting_bytes = 12, .expired = 13};
     for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++) mock.pool.answers[i] = 100 + i;
     mock.publisher =
         (struct dsdn_publisher_status){.flight = 21, .made = 22, .included = 23, .abandoned = 24};
-    mock.away = true, mock.pending = 33, c.outage.rules.reconciled = 34, c.drills.ended_time_ms = 43000;
+    mock.away = true, mock.pending = 33, c.seq.outage.rules.reconciled = 34, c.drills.ended_time_ms = 43000;
     d->told.done = 41, d->told.failed = 42, d->told.ended_ms = 1, d->told.certified_ms = 44;
     const char *text = samples();
     assert_has(text, "head_height 1, head_age_seconds 2, node_silence_seconds 3, "
@@ -360,25 +361,25 @@ STUB(bool, fallback_works, (const struct fallback *f, bool quorum),
 static void only_a_single_sequencer_with_a_working_layer_enters_fallback_manually(void **unused)
 {
     static struct dsdn_lines lines = {.fd = -1};
-    c.lines = &lines;
-    assert_null(outage_set_manual(&c, false));
-    assert_has(outage_set_manual(&c, true), "no fallback layer");
+    c.seq.lines = &lines;
+    assert_null(outage_set_manual(&c.seq, false));
+    assert_has(outage_set_manual(&c.seq, true), "no fallback layer");
     layers->cnt = 1;
-    assert_has(outage_set_manual(&c, true), "too few validators");
+    assert_has(outage_set_manual(&c.seq, true), "too few validators");
     for (int quorum = 0; quorum < 2; quorum++) {
         layer_works[quorum] = true;
-        c.key = chain.keys[BOB], c.drills.rules.phase = DSDN_DRILL_RESTS + 1;
-        assert_has(outage_set_manual(&c, true), "a failover test is running");
+        c.seq.key = chain.keys[BOB], c.drills.rules.phase = DSDN_DRILL_RESTS + 1;
+        assert_has(outage_set_manual(&c.seq, true), "a failover test is running");
         c.drills.rules.phase = DSDN_DRILL_RESTS;
-        assert_has(outage_set_manual(&c, true), "only a single sequencer");
-        memcpy(c.key.public_key, dsdn_head(chain_state(&chain))->authority, 32);
+        assert_has(outage_set_manual(&c.seq, true), "only a single sequencer");
+        memcpy(c.seq.key.public_key, dsdn_head(chain_state(&chain))->authority, 32);
         c.committee = (void *)&c;
-        assert_has(outage_set_manual(&c, true), "only a single sequencer");
+        assert_has(outage_set_manual(&c.seq, true), "only a single sequencer");
         c.committee = NULL;
-        assert_true(!outage_set_manual(&c, true) && c.outage.rules.monitor.forced == DSDN_PRIMARY_DEGRADED);
+        assert_true(!outage_set_manual(&c.seq, true) && c.seq.outage.rules.monitor.forced == DSDN_PRIMARY_DEGRADED);
         layer_works[quorum] = false;
-        assert_true(!outage_set_manual(&c, true) && outage_is_manual(&c));
-        assert_true(!outage_set_manual(&c, false) && c.outage.rules.monitor.forced == -1);
+        assert_true(!outage_set_manual(&c.seq, true) && outage_is_manual(&c.seq));
+        assert_true(!outage_set_manual(&c.seq, false) && c.seq.outage.rules.monitor.forced == -1);
     }
 }
 

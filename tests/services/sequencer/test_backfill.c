@@ -6,7 +6,7 @@
  * ten. */
 #include "tests/support/scratch.h"
 
-#include "services/coordinator/coordinator.h"
+#include "services/sequencer/sequencer.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
 
@@ -16,7 +16,7 @@ static struct dsdn_submitter {
     unsigned heights;
 } submitters[BACKFILL_LANES];
 static size_t submitter_cnt;
-static struct coordinator c;
+static struct sequencer seq;
 static uint64_t included;
 static char posted[128];
 
@@ -97,29 +97,29 @@ static void open_lanes(bool parallel)
 {
     static struct coordinator_api api;
     static const struct coordinator_options options = {.api = &api};
-    memset(&c, 0, sizeof c);
-    c.options = &options;
-    c.host.lines = logged_lines();
-    c.lines = &c.host.lines;
-    c.outage.rules.options.batches = 10;
+    memset(&seq, 0, sizeof seq);
+    seq.options = &options;
+    seq.host.lines = logged_lines();
+    seq.lines = &seq.host.lines;
+    seq.outage.rules.options.batches = 10;
     api.reconcile_parallel = parallel;
     submitter_cnt = 0;
     included = 100;
-    assert_int_equal(backfill_open(&c, (struct dsdn_submitter_options){.save = save}, NULL), DSDN_OK);
+    assert_int_equal(backfill_open(&seq, (struct dsdn_submitter_options){.save = save}, NULL), DSDN_OK);
 }
 
 static const char *post(uint32_t taken)
 {
     *posted = 0;
-    assert_int_equal(backfill_post(&c, taken, NULL), DSDN_OK);
+    assert_int_equal(backfill_post(&seq, taken, NULL), DSDN_OK);
     return posted;
 }
 
 static void finish(size_t lane, enum dsdn_submit_phase phase)
 {
-    assert_true(backfill_busy(&c.backfill));
+    assert_true(backfill_busy(&seq.backfill));
     submitters[lane].state.phase = phase;
-    assert_int_equal(backfill_run(&c, 1, NULL), DSDN_OK);
+    assert_int_equal(backfill_run(&seq, 1, NULL), DSDN_OK);
 }
 
 static void free_lanes_take_the_groups_after_the_first(void **state)
@@ -131,7 +131,7 @@ static void free_lanes_take_the_groups_after_the_first(void **state)
     assert_string_equal(post(35), "");
     submitters[0].paused = true;
     assert_string_equal(post(4), "104-113 114-123 ");
-    struct dsdn_submitter_spent sum = backfill_total_spent(&c);
+    struct dsdn_submitter_spent sum = backfill_total_spent(&seq);
     assert_true(sum.submissions == 4 && sum.blobs == 8 && sum.bytes == 12 && sum.gas == 16 && sum.utia == 20);
 }
 
@@ -144,8 +144,8 @@ static void a_group_that_has_landed_is_not_posted_again(void **state)
     finish(0, DSDN_SUBMIT_DONE);
     finish(2, DSDN_SUBMIT_FAILED);
     assert_true(logged("5 batches failed"));
-    assert_false(backfill_busy(&c.backfill));
-    assert_int_equal(c.outage.rules.reconciled, 20);
+    assert_false(backfill_busy(&seq.backfill));
+    assert_int_equal(seq.outage.rules.reconciled, 20);
     included = 120;
     assert_string_equal(post(9), "");
     assert_string_equal(post(10), "130-134 ");
@@ -156,11 +156,11 @@ static void the_error_of_a_lane_is_passed_on(void **state)
     (void)state;
     open_lanes(true);
     fail_call(1, DSDN_E_NO_MEMORY);
-    assert_int_equal(backfill_post(&c, 10, NULL), DSDN_E_NO_MEMORY);
-    assert_false(backfill_busy(&c.backfill));
+    assert_int_equal(backfill_post(&seq, 10, NULL), DSDN_E_NO_MEMORY);
+    assert_false(backfill_busy(&seq.backfill));
     post(10);
     fail_call(1, DSDN_E_NO_MEMORY);
-    assert_int_equal(backfill_run(&c, 1, NULL), DSDN_E_NO_MEMORY);
+    assert_int_equal(backfill_run(&seq, 1, NULL), DSDN_E_NO_MEMORY);
 }
 
 static void only_open_submissions_see_heights(void **state)
@@ -169,7 +169,7 @@ static void only_open_submissions_see_heights(void **state)
     open_lanes(true);
     submitters[1].paused = true;
     post(10);
-    backfill_saw(&c.backfill, NULL);
+    backfill_saw(&seq.backfill, NULL);
     assert_true(submitters[0].heights == 1 && !submitters[1].heights && submitters[2].heights == 1);
 }
 
@@ -178,9 +178,9 @@ static void a_group_size_above_the_limit_gives_a_warning(void **state)
     (void)state;
     for (unsigned excess = 0; excess < 2; excess++) {
         open_lanes(false);
-        c.options = &(struct coordinator_options){
+        seq.options = &(struct coordinator_options){
             .api = &(struct coordinator_api){.reconcile_batch = DSDN_OUTAGE_BATCHES + excess}};
-        assert_int_equal(backfill_open(&c, (struct dsdn_submitter_options){.save = NULL}, NULL), DSDN_OK);
+        assert_int_equal(backfill_open(&seq, (struct dsdn_submitter_options){.save = NULL}, NULL), DSDN_OK);
         assert_int_equal(logged("--reconcile-batch-size"), excess);
     }
 }

@@ -1,8 +1,8 @@
-/* What the coordinator makes of what it sees of primary and layers: which way batches go, who is asked to
+/* What the sequencer makes of what it sees of primary and layers: which way batches go, who is asked to
  * certify them, what the primary gets, and what people are told.  Log, node and layers are numbers that a
  * table changes. */
 #include "adapters/fallback/clocks.h"
-#include "services/coordinator/coordinator.h"
+#include "services/sequencer/sequencer.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
@@ -41,15 +41,15 @@ uint64_t __wrap_clock_time(void)
     return 1800000000000 + world.now_ms + world.ahead_ms;
 }
 
-bool coordinator_lacks_node(const struct coordinator *self)
+bool sequencer_lacks_node(const struct sequencer *self)
 {
     (void)self;
     return false;
 }
 
-bool drills_on(const struct coordinator *c)
+static bool is_drill(const void *self)
 {
-    (void)c;
+    (void)self;
     return world.drill;
 }
 
@@ -177,13 +177,6 @@ void fallback_recall(struct fallback *f, struct dsdn_view batch)
     world.recalled = batch.len;
 }
 
-const struct dsdn_sign_key *committee_member_key(const struct committee *m)
-{
-    (void)m;
-    fail_msg("no case has a committee");
-    return NULL;
-}
-
 bool follower_behind(const struct follower *f)
 {
     (void)f;
@@ -197,9 +190,9 @@ const struct dsdn_state *follower_state(const struct follower *f)
     return NULL;
 }
 
-/* ---- the coordinator around it ---- */
+/* ---- the sequencer around it ---- */
 
-static struct coordinator c;
+static struct sequencer seq;
 static struct coordinator_options options;
 static struct dsdn_lines lines;
 static struct path dir;
@@ -219,9 +212,10 @@ static void open_with(const char *layers)
     dir = scratch_make();
     lines = (struct dsdn_lines){.fd = -1, .also = hear};
     options = (struct coordinator_options){.host = {.data = dir.text, .fallback = layers}};
-    c = (struct coordinator){.options = &options, .da = &primary, .lines = &lines, .host.health.begun_ms = START};
-    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET; /* 5 s, 30 s, 180 s, a look a second */
-    assert_int_equal(outage_open(&c, &error), 0);
+    seq = (struct sequencer){.options = &options, .da = &primary, .lines = &lines, .host.health.begun_ms = START};
+    seq.hooks.is_drill = is_drill;
+    seq.genesis.event.chain_profile = DSDN_PROFILE_DEVNET; /* 5 s, 30 s, 180 s, a look a second */
+    assert_int_equal(outage_open(&seq, &error), 0);
 }
 
 static int begin(void **state)
@@ -235,7 +229,7 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
-    outage_close(&c.outage);
+    outage_close(&seq.outage);
     scratch_remove(&dir);
     return 0;
 }
@@ -244,10 +238,10 @@ static void pass(uint32_t seconds)
 {
     for (uint32_t i = 0; i < seconds; i++) {
         world.now_ms += SECOND;
-        if (world.up) world.height++, c.host.health.head_ms = world.now_ms;
+        if (world.up) world.height++, seq.host.health.head_ms = world.now_ms;
         world.offered = 0;
-        assert_int_equal(outage_turn(&c, &error), 0);
-        assert_int_equal(outage_offer(&c, &error), 0);
+        assert_int_equal(outage_turn(&seq, &error), 0);
+        assert_int_equal(outage_offer(&seq, &error), 0);
     }
 }
 
@@ -278,18 +272,18 @@ static void play(const struct row *rows, size_t cnt)
         world.next += r->certified, world.included += r->included;
         world.said[0] = 0;
         pass(r->seconds);
-        enum dsdn_primary_status status = c.outage.rules.monitor.status;
+        enum dsdn_primary_status status = seq.outage.rules.monitor.status;
         if ((int)status != r->status) fail_msg("%s: %s", r->what, dsdn_primary_status_name(status));
         if (world.offered != r->offered) fail_msg("%s: offered to '%c'", r->what, world.offered);
-        if (outage_publishes(&c) != r->publishes) fail_msg("%s: publishes %d", r->what, !r->publishes);
-        if (outage_saves(&c) != r->saves) fail_msg("%s: saves %d", r->what, !r->saves);
-        if (c.host.follower.prefer_fallback != (outage_routes(&c.outage) || outage_pending(&c) || r->late))
-            fail_msg("%s: members are asked %d", r->what, c.host.follower.prefer_fallback);
+        if (outage_publishes(&seq) != r->publishes) fail_msg("%s: publishes %d", r->what, !r->publishes);
+        if (outage_saves(&seq) != r->saves) fail_msg("%s: saves %d", r->what, !r->saves);
+        if (seq.host.follower.prefer_fallback != (outage_routes(&seq.outage) || outage_pending(&seq) || r->late))
+            fail_msg("%s: members are asked %d", r->what, seq.host.follower.prefer_fallback);
         if (r->said ? !strstr(world.said, r->said) : world.said[0] != 0)
             fail_msg("%s: %s", r->what, world.said);
-        uint32_t brings = outage_post(&c, blobs, &error);
+        uint32_t brings = outage_post(&seq, blobs, &error);
         if (brings != r->brings) fail_msg("%s: brings %u", r->what, brings);
-        if (brings) outage_posted(&c, world.height + 1);
+        if (brings) outage_posted(&seq, world.height + 1);
     }
 }
 #define PLAY(rows) play(rows, sizeof rows / sizeof *rows)
@@ -362,10 +356,10 @@ static void far_behind(void **state)
     world.up = false;
     for (world.unread = 100000; world.unread > 3000; world.unread -= 1000, world.height += 1000) {
         pass(1);
-        assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_HEALTHY);
+        assert_int_equal(seq.outage.rules.monitor.status, DSDN_PRIMARY_HEALTHY);
     }
     pass(30); /* no more come */
-    assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
+    assert_int_equal(seq.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
 }
 
 /* An updated node announces new blocks, but has pruned the next one. */
@@ -377,15 +371,15 @@ static void only_a_height_that_was_read_ends_an_outage(void **state)
     world.up = false;
     pass(60);
     assert_non_null(strstr(world.said, "Celestia prunes the next height on 2027-01-22, in 6 days"));
-    assert_int_equal(outage_pruning_s(&c.outage), 7 * 86400 - 60);
+    assert_int_equal(outage_pruning_s(&seq.outage), 7 * 86400 - 60);
     for (int i = 0; i < 60; i++, world.unread++) {
-        c.host.health.head_ms = world.now_ms + SECOND;
+        seq.host.health.head_ms = world.now_ms + SECOND;
         pass(1);
-        assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
+        assert_int_equal(seq.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
     }
     world.up = true;
     pass(10);
-    assert_true(c.outage.rules.monitor.status == DSDN_PRIMARY_HEALTHY && !c.outage.pruning_ms);
+    assert_true(seq.outage.rules.monitor.status == DSDN_PRIMARY_HEALTHY && !seq.outage.pruning_ms);
 }
 
 /* After a restart certified batches that are not settled count as lacking until the primary is read again. */
@@ -395,12 +389,12 @@ static void head_unknown(void **state)
     (void)state;
     open_with("quorum:a:1,b:1,c:1");
     world.next += 5;
-    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    assert_int_equal(outage_post(&seq, blobs, &error), 0);
     pass(1);
-    c.first_head = world.height + 1;
-    assert_int_equal(outage_post(&c, blobs, &error), 0);
-    c.first_head = world.height;
-    assert_int_equal(outage_post(&c, blobs, &error), 5);
+    seq.first_head = world.height + 1;
+    assert_int_equal(outage_post(&seq, blobs, &error), 0);
+    seq.first_head = world.height;
+    assert_int_equal(outage_post(&seq, blobs, &error), 5);
 }
 
 /* What fails is tried again after a pause, and a drill is told of as a drill. */
@@ -411,37 +405,37 @@ static void submissions(void **state)
     open_with("quorum:a:1,b:1,c:1");
     pass(5);
     world.drill = true;
-    dsdn_monitor_force(&c.outage.rules.monitor, DSDN_PRIMARY_DEGRADED, world.now_ms);
+    dsdn_monitor_force(&seq.outage.rules.monitor, DSDN_PRIMARY_DEGRADED, world.now_ms);
     pass(2);
     assert_int_equal(world.offered, 'q');
     assert_string_equal(world.said, "");
     world.next += 100;
-    assert_int_equal(outage_post(&c, blobs, &error), DSDN_OUTAGE_BATCHES);
-    assert_int_equal(outage_post(&c, blobs, &error), 0); /* one at a time */
-    outage_posted(&c, 0);
-    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    assert_int_equal(outage_post(&seq, blobs, &error), DSDN_OUTAGE_BATCHES);
+    assert_int_equal(outage_post(&seq, blobs, &error), 0); /* one at a time */
+    outage_posted(&seq, 0);
+    assert_int_equal(outage_post(&seq, blobs, &error), 0);
     pass(1);
-    assert_int_equal(outage_post(&c, blobs, &error), DSDN_OUTAGE_BATCHES);
-    outage_posted(&c, world.height + 2);
-    assert_true(c.outage.reconciled_ms > 0);
-    assert_int_equal(outage_post(&c, blobs, &error), 0); /* until the log has that height */
+    assert_int_equal(outage_post(&seq, blobs, &error), DSDN_OUTAGE_BATCHES);
+    outage_posted(&seq, world.height + 2);
+    assert_true(seq.outage.reconciled_ms > 0);
+    assert_int_equal(outage_post(&seq, blobs, &error), 0); /* until the log has that height */
     world.included += DSDN_OUTAGE_BATCHES;
     pass(2);
-    assert_int_equal(outage_post(&c, blobs, &error), 100 - DSDN_OUTAGE_BATCHES);
+    assert_int_equal(outage_post(&seq, blobs, &error), 100 - DSDN_OUTAGE_BATCHES);
 }
 
 /* ---- what it is told, and what it passes on ---- */
 
 static int open_anew(void)
 {
-    outage_close(&c.outage);
-    memset(&c.host.follower, 0, sizeof c.host.follower);
-    return outage_open(&c, &error);
+    outage_close(&seq.outage);
+    memset(&seq.host.follower, 0, sizeof seq.host.follower);
+    return outage_open(&seq, &error);
 }
 
 static void times_are(uint64_t warning_s, uint64_t fallback_s, uint64_t emergency_s, uint64_t look_s)
 {
-    const struct dsdn_monitor_options *o = &c.outage.rules.monitor.options;
+    const struct dsdn_monitor_options *o = &seq.outage.rules.monitor.options;
     assert_int_equal(open_anew(), 0);
     assert_true(o->warning_ms == warning_s * SECOND && o->fallback_ms == fallback_s * SECOND);
     assert_true(o->emergency_ms == emergency_s * SECOND && o->look_ms == look_s * SECOND);
@@ -451,16 +445,16 @@ static void settings(void **state)
 {
     static const uint64_t asked[] = {1, 63, 64, 65};
     static char endless[4096 + 1];
-    const struct dsdn_outage_options *rules = &c.outage.rules.options;
+    const struct dsdn_outage_options *rules = &seq.outage.rules.options;
     struct coordinator_api contract = {.fallback_type = "quorum", .quorum_validators = "a:1", .reconcile_retries = 7,
                                 .reconcile_delay_ms = 250};
     (void)state;
     open_with("emergency:s");
     assert_true(rules->batches == 64 && rules->retries == 3 && rules->pause_ms == 1000);
     times_are(5, 30, 180, 1);
-    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET + 1;
+    seq.genesis.event.chain_profile = DSDN_PROFILE_DEVNET + 1;
     times_are(30, 300, 1800, 5);
-    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET;
+    seq.genesis.event.chain_profile = DSDN_PROFILE_DEVNET;
     options.warning_ms = 7000, options.fallback_s = 11, options.emergency_s = 13, options.look_ms = 2000;
     times_are(7, 11, 13, 2);
     options.api = &contract;
@@ -490,29 +484,29 @@ static void settings(void **state)
 /* Silence counts from the start, once there was one; blocks that cannot be read are as good as none. */
 static void silence(void **state)
 {
-    const enum dsdn_primary_status *status = &c.outage.rules.monitor.status;
+    const enum dsdn_primary_status *status = &seq.outage.rules.monitor.status;
     (void)state;
     open_with("quorum:a:1");
     world.up = false;
-    c.host.health.begun_ms = 0;
+    seq.host.health.begun_ms = 0;
     pass(100);
-    c.host.health.begun_ms = world.now_ms;
+    seq.host.health.begun_ms = world.now_ms;
     pass(4);
     assert_int_equal(*status, H);
     pass(1);
     assert_int_equal(*status, W);
     world.up = true;
     pass(1);
-    c.host.reading.on = true;
-    c.host.reading.since_ms = world.now_ms;
+    seq.host.reading.on = true;
+    seq.host.reading.since_ms = world.now_ms;
     pass(4);
     assert_int_equal(*status, H);
     pass(1);
     assert_int_equal(*status, W);
-    world.up = c.host.reading.on = false;
+    world.up = seq.host.reading.on = false;
     pass(5);
-    c.host.reading.on = true; /* that makes it no shorter */
-    c.host.reading.since_ms = world.now_ms;
+    seq.host.reading.on = true; /* that makes it no shorter */
+    seq.host.reading.since_ms = world.now_ms;
     pass(1);
     assert_int_equal(*status, W);
 }
@@ -525,27 +519,27 @@ static void failures(void **state)
     open_with("quorum:a:1");
     pass(1);
     fail_call(1, DSDN_E_IO);
-    assert_int_equal(outage_turn(&c, &error), DSDN_E_IO);
+    assert_int_equal(outage_turn(&seq, &error), DSDN_E_IO);
     world.late = true;
     fail_call(1, DSDN_E_IO);
-    assert_int_equal(outage_offer(&c, &error), DSDN_E_IO);
+    assert_int_equal(outage_offer(&seq, &error), DSDN_E_IO);
     assert_int_equal(world.recalled, 5);
     world.has_batch = false;
     pass(1);
     assert_true(!world.offered && !world.recalled);
     world.next += 5;
     fail_call(1, DSDN_E_IO);
-    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    assert_int_equal(outage_post(&seq, blobs, &error), 0);
     world.unread = 3;
-    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    assert_int_equal(outage_post(&seq, blobs, &error), 0);
     world.unread = world.uncertified = 2;
-    assert_int_equal(outage_post(&c, blobs, &error), 3);
-    outage_posted(&c, 0);
-    assert_true(!c.outage.reconciled_ms && !c.outage.rules.reconciled);
+    assert_int_equal(outage_post(&seq, blobs, &error), 3);
+    outage_posted(&seq, 0);
+    assert_true(!seq.outage.reconciled_ms && !seq.outage.rules.reconciled);
     pass(1);
-    assert_int_equal(outage_post(&c, blobs, &error), 3);
-    outage_posted(&c, world.height);
-    assert_int_equal(c.outage.rules.reconciled, 3);
+    assert_int_equal(outage_post(&seq, blobs, &error), 3);
+    outage_posted(&seq, world.height);
+    assert_int_equal(seq.outage.rules.reconciled, 3);
 }
 
 /* A certificate stays until its batch is settled, and a batch in the signer's memory until it is durable. */
@@ -554,11 +548,11 @@ static void forgetting(void **state)
     (void)state;
     open_with("quorum:a:1");
     for (uint64_t i = 10; i < 13; i++)
-        assert_int_equal(dsdn_shelf_put(c.outage.shelf, i, c.genesis.hash, (struct dsdn_view){c.genesis.hash, 1}, &error), 0);
+        assert_int_equal(dsdn_shelf_put(seq.outage.shelf, i, seq.genesis.hash, (struct dsdn_view){seq.genesis.hash, 1}, &error), 0);
     world.settled = 11, world.included = 12, world.durable = 13, world.next = 14;
     pass(1);
-    assert_true(!dsdn_shelf_any(c.outage.shelf, 10) && dsdn_shelf_any(c.outage.shelf, 11));
-    assert_int_equal(c.outage.rules.let_go, 13);
+    assert_true(!dsdn_shelf_any(seq.outage.shelf, 10) && dsdn_shelf_any(seq.outage.shelf, 11));
+    assert_int_equal(seq.outage.rules.let_go, 13);
 }
 
 static void a_restart_waits_for_the_height_that_has_the_backlog(void **state)
@@ -569,22 +563,22 @@ static void a_restart_waits_for_the_height_that_has_the_backlog(void **state)
     world.included = world.next = 11; /* a bare batch */
     pass(10);
     assert_int_equal(access(sub(&dir, "reconciled").text, F_OK), -1);
-    assert_int_equal(dsdn_shelf_put(c.outage.shelf, 11, c.genesis.hash, (struct dsdn_view){c.genesis.hash, 1}, &error), 0);
+    assert_int_equal(dsdn_shelf_put(seq.outage.shelf, 11, seq.genesis.hash, (struct dsdn_view){seq.genesis.hash, 1}, &error), 0);
     world.included = world.next = 13;
     pass(5);
 
     assert_int_equal(open_anew(), 0);
     world.included = 11, world.height = 9;
     pass(1);
-    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    assert_int_equal(outage_post(&seq, blobs, &error), 0);
     pass(1);
-    assert_int_equal(outage_post(&c, blobs, &error), 2);
+    assert_int_equal(outage_post(&seq, blobs, &error), 2);
 
     spew(sub(&dir, "reconciled").text, (const uint8_t *)"damaged file", 12);
     assert_int_equal(open_anew(), 0);
     assert_non_null(strstr(world.said, "reconciled: the record of the batches that Celestia has is damaged"));
     pass(1);
-    assert_int_equal(outage_post(&c, blobs, &error), 2);
+    assert_int_equal(outage_post(&seq, blobs, &error), 2);
 }
 
 static void a_clock_counts_once_the_validators_agree(void **state)
@@ -593,16 +587,16 @@ static void a_clock_counts_once_the_validators_agree(void **state)
     (void)state;
     open_with("quorum:a:1");
     const uint64_t block_ms = clock_time() - 2 * HOUR, batch_ms = block_ms + HOUR;
-    assert_int_equal(outage_time(&c, block_ms, batch_ms), clock_time()); /* Celestia's blocks bound it */
-    dsdn_monitor_force(&c.outage.rules.monitor, DSDN_PRIMARY_DEGRADED, world.now_ms);
-    assert_int_equal(outage_time(&c, block_ms, batch_ms), batch_ms + STEP);
+    assert_int_equal(outage_time(&seq, block_ms, batch_ms), clock_time()); /* Celestia's blocks bound it */
+    dsdn_monitor_force(&seq.outage.rules.monitor, DSDN_PRIMARY_DEGRADED, world.now_ms);
+    assert_int_equal(outage_time(&seq, block_ms, batch_ms), batch_ms + STEP);
     world.now_ms += SECOND;
-    assert_int_equal(outage_time(&c, block_ms, batch_ms), batch_ms + SECOND + STEP);
-    assert_int_equal(outage_time(&c, block_ms, batch_ms + STEP), batch_ms + 2 * STEP);
+    assert_int_equal(outage_time(&seq, block_ms, batch_ms), batch_ms + SECOND + STEP);
+    assert_int_equal(outage_time(&seq, block_ms, batch_ms + STEP), batch_ms + 2 * STEP);
     world.clocks_agree = true; /* so it was down for an hour */
-    assert_int_equal(outage_time(&c, block_ms, batch_ms), clock_time());
+    assert_int_equal(outage_time(&seq, block_ms, batch_ms), clock_time());
     world.ahead_ms = HOUR; /* all clocks jump together */
-    assert_int_equal(outage_time(&c, block_ms, batch_ms), clock_time() - HOUR + STEP);
+    assert_int_equal(outage_time(&seq, block_ms, batch_ms), clock_time() - HOUR + STEP);
 }
 
 int main(void)

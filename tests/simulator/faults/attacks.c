@@ -33,8 +33,8 @@ static const struct coordinator *sequencer(void)
 static bool sequencer_posts(bool posts)
 {
     struct dsdn_publisher_status status;
-    if (!sequencer() || !sequencer()->publisher) return false;
-    dsdn_publisher_status(sequencer()->publisher, &status);
+    if (!sequencer() || !sequencer()->seq.publisher) return false;
+    dsdn_publisher_status(sequencer()->seq.publisher, &status);
     return status.posting == posts;
 }
 
@@ -74,7 +74,7 @@ bool attack_bad_bundle(struct attempt *a)
 bool attack_far(struct attempt *a)
 {
     struct dsdn_header h;
-    if (!sequencer() || sequencer()->outage.rules.monitor.status != DSDN_PRIMARY_RECOVERING || !forge_batch(&valid, a)) return false;
+    if (!sequencer() || sequencer()->seq.outage.rules.monitor.status != DSDN_PRIMARY_RECOVERING || !forge_batch(&valid, a)) return false;
     MUST(dsdn_header_decode(a->batch.bytes, a->batch.len, &h, &failure));
     h.sequence += 5000;
     forge_sign(&h, a);

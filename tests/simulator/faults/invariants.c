@@ -147,7 +147,7 @@ static void check_current(struct subject *s, const char *action)
 static void check_coordinator(const struct subject *s, const struct coordinator *c)
 {
     const struct recovery *r = &c->recovery;
-    SIM_CHECK(world->celestia_troubled || !outage_routes(&c->outage), "%s declares an outage although Celestia works", name_of(s));
+    SIM_CHECK(world->celestia_troubled || !outage_routes(&c->seq.outage), "%s declares an outage although Celestia works", name_of(s));
     SIM_CHECK(world->misused || !r->now.from || r->now.first + 1 >= r->due.end, "%s counts batch %llu to a second outage", name_of(s),
               NUMBER(r->now.first + 1));
 }
@@ -201,7 +201,7 @@ WRAP(int, dsdn_petition_begin, (struct dsdn_petition *p, const uint8_t genesis[3
     struct subject *s = caller();
     if (s) check_current(s, "requests signatures for an event");
     if (s && (event == dsdn_EVENT_fallback_activated || event == dsdn_EVENT_fallback_deactivated))
-        SIM_CHECK(outage_orders_batches((const struct coordinator *)current->status.host), "%s records an outage, but orders no batches", name_of(s));
+        SIM_CHECK(outage_orders_batches((const struct sequencer *)current->status.host), "%s records an outage, but orders no batches", name_of(s));
     return REAL(dsdn_petition_begin)(p, genesis, event, fields, nonce, valid_until, signers, cnt, error);
 }
 

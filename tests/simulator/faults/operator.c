@@ -67,7 +67,7 @@ void operator_step(void)
         struct daemon *d = network.daemons[i];
         struct subject *s = subject_of(d->machine);
         if (d->kind != DAEMON_COORDINATOR || !daemon_host(d) || sim.now_ms < s->switch_ms ||
-            outage_is_manual(CONTAINER(daemon_host(d), struct coordinator, host)) == world->manual)
+            outage_is_manual(CONTAINER(daemon_host(d), struct sequencer, host)) == world->manual)
             continue;
         s->switch_ms = sim.now_ms + REPEAT_MS;
         process_start(network.operator->machine, request_switch, d);
