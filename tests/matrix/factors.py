@@ -223,6 +223,8 @@ def is_possible(row: Row) -> bool:
         return row.get("source", "node") == "node"
     if command == "shard" and row.get("option") == "checkpoints":
         return row.get("source") not in DAYS
+    if row.get("option") == "checkpoints" and period != "whole" and row.get("source") in UNPROVEN | RECORDED:
+        return False  # a part of a stored log is read in one pass, so the option is refused
     return period in CLOSED or takes(command, PERIODS[period])
 
 
