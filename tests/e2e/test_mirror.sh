@@ -43,7 +43,8 @@ refuses 1 "--da is missing" dsdn-mirror
 
 # ---- an archive ----
 postgres_init -c autovacuum=off || exit 1 # the mirror's ALTER TABLE waits only briefly for a lock
-succeeds dsdn-replay generate --seed 1 --events 6000 --events-per-batch 300 -o log.dsdn
+# Under this protocol the log has 20 batches, and files that lack copies, which a query of the manual looks for.
+succeeds dsdn-replay generate --protocol 1.0.0 --seed 1 --events 6000 --events-per-batch 300 -o log.dsdn
 refuses 2 "To do: check that the server is running" env PGHOST="$work" dsdn-mirror --log log.dsdn --once --listen 127.0.0.1:0
 succeeds dsdn-mirror --log log.dsdn --once --events --listen 127.0.0.1:0
 equal log.dsdn
