@@ -1,5 +1,6 @@
 #!/bin/bash
-# Self-repair with real processes and the parameters that `dsdn-coordinator init` gives a network on Celestia's mainnet.
+# Self-repair with real processes and the parameters that `dsdn-coordinator init` gives a network on Celestia's mainnet,
+# except that a node may stay away for 20 minutes, and not for a day.
 # The test drives the devnet's clock.  A reboot copies nothing; nodes then die for good one after another until none of
 # the first holders is left, and every file still reads back.  New nodes then get a share.
 # DSDN_MEMBERS=3 runs it with a committee, DSDN_LEAVE_MS=3600000 with the protocol's default for leave_ms.
@@ -54,7 +55,7 @@ if [ "$members" != 1 ]; then
 fi
 succeeds dsdn-coordinator init --network repair --chain-id celestia --da "$da" --token-file token.read --feature-level 2 \
     "${authority[@]}" --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" \
-    ${DSDN_LEAVE_MS:+--unsafe --parameter "leave_ms=$DSDN_LEAVE_MS"} -o genesis.json
+    --unsafe --parameter "leave_ms=${DSDN_LEAVE_MS:-1200000}" -o genesis.json
 for m in $(seq "$members"); do
     [ "$members" = 1 ] || authority=(--key "member-$m.key" --share "member-$m.share" --committee "committee-$m.json")
     launch "coordinator-$m" dsdn-coordinator --genesis genesis.json "${authority[@]}" --data "coordinator-$m" --da "$da" \
