@@ -152,7 +152,7 @@ ends 0 fixture record wide
 says '... and 9980 more'
 sed -i '9000s/}/, "fault": "abort"}/' wide/story.txt
 ends 0 fixture minimize wide
-[ "$(wc -l <out)" = 6 ] || fail "the smallest part of a large story: $(head out)"
+[ "$(wc -l <out)" = 7 ] && file_has "protocol 5.2.0" out || fail "the smallest part of a large story: $(head out)"
 
 # ---- comments, text and repeats
 story typed '  event Counted {"box": 1,' '"label": "#1 } \" $5"}' '  event Counted {"label": "@1h"}' '  event Counted {"label": "$ann"}' \
