@@ -124,7 +124,8 @@ ends 0 operator why "${id[c]:0:8}"
 says "cannot register again while it has replicas"
 holds() { curl -s -m "$patience" -o status "http://127.0.0.1:${http[c]}/status" && grep -q '"held":[1-9]' status; }
 await holds || fail "a deregistered node does not count its live replicas: $(cat status)"
-refuses 1 "Add --yes" operator stake "${id[c]:0:8}" 500 --withdraw
+ends 1 operator stake "${id[c]:0:8}" 500 --withdraw
+says "Add --yes" err
 refuses 1 "none of your nodes" dsdn stake --yes "${id[b]:0:8}" 1
 ends 0 operator stake --yes "${id[c]:0:8}" 500 --withdraw
 ends 0 operator stake
