@@ -223,15 +223,14 @@ int main(int argc, char **argv)
         .after = DAEMON_EXIT_CODES,
         .commands = commands,
         .options = rows};
-    static struct options o = {.validator = {.host = DAEMON_DEFAULTS("data"),
-                                             .relay_budget = VALIDATOR_RELAY_BUDGET,
-                                             .rerun_mb = VALIDATOR_RERUN_MB},
-                               .coordinator = {.repost_fee = 10000, .quorum_threshold = 67},
-                               .power = 10000000 * TOKEN,
-                               .expires_ms = UINT64_C(24) * 3600000,
-                               .network = {.profile = "mainnet",
-                                           .protocol = DSDN_PROTOCOL_NEWEST,
-                                           .level = GENESIS_LEVEL_DEFAULT}};
+    static struct options o = {
+        .validator = {.host = DAEMON_DEFAULTS("data"),
+                      .relay_budget = VALIDATOR_RELAY_BUDGET,
+                      .rerun_mb = VALIDATOR_RERUN_MB},
+        .coordinator = {.repost_fee = 10000, .quorum_threshold = 67},
+        .power = 10000000 * TOKEN,
+        .expires_ms = UINT64_C(24) * 3600000,
+        .network = {.profile = "mainnet", .protocol = DSDN_PROTOCOL_NEWEST, .level = GENESIS_LEVEL_DEFAULT}};
     (void)signal(SIGPIPE, SIG_IGN);
     return cli_main(&cli, argc, argv, &o);
 }

@@ -132,7 +132,7 @@ send 3 BookLent Ulysses
 says "(BookLent) was rejected: CONFLICT" err
 echo '[{"type":"BookLent","payload":{"title":"Emma"}},{"type":"LoanRenewed","payload":{"title":"Kim"}}]' >two.json
 two=(dsdn send two.json --key reader.key --coordinator "http://127.0.0.1:$port" --timeout "$patience")
-refuses 3 ".1 (LoanRenewed) was rejected" "${two[@]}" --catalogue v2.so
+refuses 3 ".1 (LoanRenewed) was rejected" "${two[@]}" --catalogue v2.so --no-atomic
 refuses 1 "pass its module with --catalogue" "${two[@]}"
 kill $sequencer && wait $sequencer
 
