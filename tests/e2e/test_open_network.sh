@@ -109,7 +109,7 @@ says 'cannot be reached (11.99.0.1:45831: ' err
 # On a terminal it asks first.
 echo n | on laptop script -qec "dsdn node adopt $code --addr $address" /dev/null >out
 says 'Continue?' out
-says 'nothing was done' out
+says 'nothing was signed' out
 
 # This home has not joined the peers, and its coordinator does not listen yet.
 by_url=(on coordinator dsdn --home by-url)
