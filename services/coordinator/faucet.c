@@ -158,11 +158,10 @@ void faucet_turn(struct coordinator *c)
     const struct dsdn_ev_faucet_opened e = {.limit = {0, f->limit}, .cooldown_ms = f->cooldown_ms};
     f->look_ms = clock_ticks() + PAUSE_MIN_MS;
     if (pending.cnt) return;
-    if (dsdn_protocol_require_full(dsdn_head(host_state(&c->seq.host))->version, &error)) {
-        warn_once(c, error.message);
-    } else if (balance_of(c) <= fees_max(c)) {
+    const int refused = dsdn_protocol_require_full(dsdn_head(host_state(&c->seq.host))->version, &error);
+    if (!refused && balance_of(c) <= fees_max(c)) {
         warn_once(c, "the account of --faucet-key has no tokens to spend");
-    } else if (submit(c, dsdn_EVENT_faucet_opened, &e, pending.nonce, id, &error)) {
+    } else if (refused || submit(c, dsdn_EVENT_faucet_opened, &e, pending.nonce, id, &error)) {
         warn_once(c, error.message);
     } else {
         dsdn_line(c->seq.lines, DSDN_INFO, "faucet", "opening the faucet: at most %s tokens for an address every %llu seconds",
