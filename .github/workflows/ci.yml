@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        slice: ${{ fromJSON(github.event_name == 'schedule' && '["1", "2", "3", "4", "5", "6", "7", "8"]' || '[""]') }}
+        slice: ${{ fromJSON(github.event_name == 'schedule' && '["1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12"]' || '[""]') }}
     container:
       image: gcc:16
       # The tests make namespaces and mounts of their own, and keep scratch files in memory.

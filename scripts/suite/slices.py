@@ -16,8 +16,8 @@ from pathlib import Path
 from jobs import Job, determinism, fuzzers, tests_of, threaded_tests
 from planted import planted_bugs
 
-SHORT_SECONDS = 20  # every run has the tests that cost no more than this
-SLICES = 8
+SHORT_SECONDS = 15  # every run has the tests that cost no more than this
+SLICES = 12
 BUDGET_MINUTES = 75
 CORES = 2
 # What a run costs besides its tests, in minutes on the machine of tests/tiers.txt, with an empty compiler cache and no packages.
@@ -84,18 +84,11 @@ def cut(jobs: Sequence[Job], count: int, reserved_minutes: float = 0) -> list[li
 def all_slices(round_number: int) -> list[Slice]:
     """The kinds alternate, so that a few runs in a row see some of each.  The round chooses the sample of planted bugs."""
     special = [*threaded_tests(), determinism(), planted_bugs(round_number)]
-    long = cut([job for job in tests_of("quick") if not is_in_every_run(job)], 4, minutes_with_builds(special))
-    sanitized = cut(tests_of("sanitized") + fuzzers(), 4)
-    contents = [
-        ("sanitizers and fuzzers", sanitized[0]),
-        ("long tests", long[0]),
-        ("sanitizers", sanitized[1]),
-        ("long tests", long[1]),
-        ("sanitizers", sanitized[2]),
-        ("long tests", long[2]),
-        ("sanitizers", sanitized[3]),
-        ("ThreadSanitizer, determinism, planted bugs and the last long tests", special + long[3]),
-    ]
+    long = cut([job for job in tests_of("quick") if not is_in_every_run(job)], SLICES // 2, minutes_with_builds(special))
+    sanitized = cut(tests_of("sanitized") + fuzzers(), SLICES // 2)
+    contents = [part for pair in zip(sanitized, long) for part in zip(("sanitizers", "long tests"), pair)]
+    contents[0] = "sanitizers and fuzzers", sanitized[0]
+    contents[-1] = "ThreadSanitizer, determinism, planted bugs and the last long tests", special + long[-1]
     assert len(contents) == SLICES
     return [Slice(number, title, jobs) for number, (title, jobs) in enumerate(contents, 1)]
 

@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+SLICES = 12
 PROJECT = """
 cmake_minimum_required(VERSION 4.4)
 project(small NONE)
@@ -90,11 +91,11 @@ class Suite(unittest.TestCase):
 
     def next_slice(self):
         self.assertEqual(self.ran(".ci/run --list --since HEAD"), [])
-        return int(re.search(r"and slice (\d) ", self.output)[1])
+        return int(re.search(r"and slice (\d+) ", self.output)[1])
 
     def slice_of_the_long_test(self):
         self.ran("scripts/test plan")
-        return int(re.search(r"slice (\d) +1 tests .* long tests", self.output)[1])
+        return int(re.search(r"slice (\d+) +1 tests .* long tests", self.output)[1])
 
     def set_next_slice(self, number):
         self.ran("scripts/test test_default")
@@ -102,8 +103,8 @@ class Suite(unittest.TestCase):
         record.write_text(json.dumps({**json.loads(record.read_text()), "turn": number - 1}))
 
     def test_cost_decides_what_every_run_has(self):
-        self.add("test_cheap", "slow 20 all node")
-        self.add("test_dear", "slow 21 all -")
+        self.add("test_cheap", "slow 15 all node")
+        self.add("test_dear", "slow 16 all -")
         self.add("test_short", "short 70 plain -")
         self.add("test_promised", "always 100 plain node")
         self.commit()
@@ -112,21 +113,21 @@ class Suite(unittest.TestCase):
         self.assertEqual(self.ran(".ci/run --deadline 0 --since HEAD"), expected)
         self.assertEqual(self.ran("scripts/test"), ["test_default", "test_short/7"])
 
-    def test_eight_green_runs_have_every_other_job_once(self):
+    def test_twelve_green_runs_have_every_other_job_once(self):
         for number in range(9):
             self.add(f"test_{number}", f"slow {30 + 20 * number} all node")
         self.commit()
-        ran = [name for _ in range(8) for name in self.ran(".ci/run --since HEAD")]
+        ran = [name for _ in range(SLICES) for name in self.ran(".ci/run --since HEAD")]
         others = [f"test_{number}{build}" for number in range(9) for build in ("", "/7")]
-        self.assertCountEqual(ran, ["test_default"] * 8 + others + ["determinism", "planted"])
+        self.assertCountEqual(ran, ["test_default"] * SLICES + others + ["determinism", "planted"])
 
     def test_without_a_readable_record_the_commit_chooses_the_slice(self):
         first = self.next_slice()
-        self.set_next_slice(first % 8 + 1)
+        self.set_next_slice(first % SLICES + 1)
         next(self.work.rglob("dsdn-tests.json")).write_text('{"turn": [')
         self.assertEqual(self.next_slice(), first)
         self.commit()
-        self.assertEqual(self.next_slice(), first % 8 + 1)
+        self.assertEqual(self.next_slice(), first % SLICES + 1)
 
     def test_only_a_green_run_of_the_slice_whose_turn_it_is_advances(self):
         self.add("test_dear", "slow 30 plain -", FAILS_ONCE)
@@ -135,7 +136,7 @@ class Suite(unittest.TestCase):
         self.set_next_slice(number)
         self.ran(".ci/run --since HEAD", 1)
         self.assertEqual(self.ran(f"scripts/test slice-{number}"), ["test_dear"])
-        self.ran(".ci/run --since HEAD --slice 8")
+        self.ran(f".ci/run --since HEAD --slice {SLICES}")
         self.assertEqual(self.next_slice(), number)
         self.assertEqual(self.ran(".ci/run --since HEAD"), ["test_dear", "test_default"])
         self.assertEqual(self.next_slice(), number + 1)
@@ -181,9 +182,9 @@ class Suite(unittest.TestCase):
         self.ran("scripts/test plan --list", 2)
         self.add("test_dear", "slow 3600 plain -")
         self.commit()
-        for command in "scripts/test plan", ".ci/run --slice 8 --since HEAD":
+        for command in "scripts/test plan", ".ci/run --slice 1 --since HEAD":
             self.ran(command, 1)
-            self.assertRegex(self.output, r"FAILED: a run with slice \d would take [\d.]+ minutes, and may take 75")
+            self.assertRegex(self.output, r"FAILED: a run with slice \d+ would take [\d.]+ minutes, and may take 75")
 
     def test_every_run_must_have_a_test_of_each_promise(self):
         self.add("test_dear", "slow 30 plain -")
@@ -207,7 +208,7 @@ class Suite(unittest.TestCase):
         self.write("tests/mutants", "".join(f"= product: test_default\n\n-right {number}\n+wrong\n\n" for number in range(40)))
         samples = []
         for round_number in range(2):
-            self.set_next_slice(8 * round_number + 1)
+            self.set_next_slice(SLICES * round_number + 1)
             self.ran("scripts/test planted")
             samples += re.findall(r"right (\d+)", (self.work / "trace.planted").read_text())
         self.assertCountEqual(map(int, samples), range(40))
