@@ -202,12 +202,19 @@ WRAP(int, ftruncate, (int fd, off_t len))
     return before_change(fd, len, 0) ? REAL(ftruncate)(fd, len) : -1;
 }
 
+static bool is_failing_sync(void)
+{
+    if (!current || !current->machine->syncs_until_error || --current->machine->syncs_until_error) return false;
+    errno = EIO;
+    return true;
+}
+
 WRAP(int, fsync, (int fd))
 {
     struct stat st;
     disk_count_write();
     if (current && current->machine->sync_ms) sim_run(sim_random(current->machine->sync_ms));
-    if (has_io_error()) return -1;
+    if (is_failing_sync() || has_io_error()) return -1;
     names_synced(fd);
     if (!current || !current->machine->dirty || fstat(fd, &st)) return 0;
     struct dirty_file **link = find_dirty(current->machine, st.st_ino);

@@ -8,43 +8,12 @@
 
 struct service_status (*hosting_answer)(enum service_request kind);
 
-struct mux_link {
-    uv_loop_t *loop;
-};
-
 struct mux_call {
     uv_timer_t timer; /* first */
     enum service_request kind;
     void (*done)(void *self, const struct mux_response *response);
     void *self;
 };
-
-WRAP(struct mux_link *, mux_link_dial, (const struct mux_link_options *options, const struct mux_target *to))
-{
-    struct mux_link *link = malloc(sizeof *link);
-    (void)to;
-    if (link) link->loop = options->loop;
-    return link;
-}
-
-WRAP(const char *, mux_link_failure, (const struct mux_link *link))
-{
-    (void)link;
-    return NULL;
-}
-
-/* No guest runs here, so there are only calls. */
-WRAP(struct mux_stream *, mux_link_open,
-     (struct mux_link * link, uint8_t kind, const void *head, size_t head_len))
-{
-    (void)link, (void)kind, (void)head, (void)head_len;
-    return NULL;
-}
-
-WRAP(void, mux_link_close, (struct mux_link * link))
-{
-    free(link);
-}
 
 static void free_call(uv_handle_t *timer)
 {
@@ -76,7 +45,7 @@ WRAP(struct mux_call *, mux_call_start,
     struct mux_call *call = malloc(sizeof *call);
     if (!call) return NULL;
     *call = (struct mux_call){.kind = request->kind, .done = done, .self = self};
-    (void)uv_timer_init(link->loop, &call->timer);
+    (void)uv_timer_init(mux_link_loop(link), &call->timer);
     (void)uv_timer_start(&call->timer, respond, 1, 0);
     return call;
 }

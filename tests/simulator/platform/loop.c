@@ -110,7 +110,7 @@ static void finish_closing(const uv_loop_t *loop)
 
 static uint64_t next_due(const uv_loop_t *loop)
 {
-    uint64_t due = peers_own_loop(loop) && peers_have_input() ? 0 : NEVER;
+    uint64_t due = peers_own_loop(loop) && peers_have_input() ? 0 : streams_due(loop);
     for (const struct watcher *w = current->watchers; w; w = w->next) {
         uint64_t at = w->loop == loop ? ready_at(w) : NEVER;
         if (at < due) due = at;
@@ -128,6 +128,7 @@ WRAP(int, uv_run, (uv_loop_t *loop, uv_run_mode mode))
     for (uint64_t due; mode == UV_RUN_ONCE && (due = next_due(loop)) > sim.now_ms;) thread_wait(current, due);
     for (struct watcher *w = current->watchers; w; w = w->next)
         if (w->loop == loop && !w->closing && ready_at(w) <= sim.now_ms) dispatch(w);
+    streams_run(loop);
     finish_closing(loop);
     return 0;
 }

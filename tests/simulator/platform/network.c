@@ -6,6 +6,7 @@
 #include "roles/tables.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/genesis.h"
+#include "services/ledger/service.h"
 #include "tests/simulator/platform/hosts.h"
 #include "tests/simulator/platform/private.h"
 #include "tests/support/old_genesis.h"
@@ -19,6 +20,12 @@ enum { ZONES = 6, CAPACITY_GB = 100, RPC_PORT = 45840, HTTP_PORT = 45841 };
 #define HTTP_LISTEN "0.0.0.0:45841"
 
 struct network network;
+
+/* A module that is really loaded would stay for the next scenario. */
+WRAP(const struct dsdn_catalogue *, catalogue_loaded, (uint32_t number))
+{
+    return number ? NULL : network.plan.ledger;
+}
 
 static void make_key(const char *path, struct dsdn_sign_key *key)
 {
@@ -108,6 +115,7 @@ struct daemon *daemon_new(enum daemon_kind kind, const char *name)
 static int daemon_main(void *daemon, struct dsdn_error *error)
 {
     const struct daemon *d = daemon;
+    if (network.plan.ledger) return ledger_run(&d->options.coordinator, error);
     switch (d->kind) {
     case DAEMON_COORDINATOR: return network.plan.peers ? hosts_run(d, error) : coordinator_run(&d->options.coordinator, error);
     case DAEMON_VALIDATOR: return validator_run(&d->options.validator, error);
@@ -243,7 +251,7 @@ static struct user *user_new(struct machine *m, struct genesis_options *genesis)
                                        .self = u};
     (void)snprintf(path, sizeof path, "%s/key", m->name);
     make_key(path, &u->key);
-    add_account(genesis, &u->key, genesis->profile && !network.operator ? "rest" : "1000000");
+    if (!network.plan.ledger) add_account(genesis, &u->key, genesis->profile && !network.operator ? "rest" : "1000000");
     return u;
 }
 
@@ -323,7 +331,7 @@ static void add_parameters(struct genesis_options *genesis)
 {
     char list[PLAN_PARAMETERS_CAP], *rest = list;
     /* Scenarios without a profile compute with the protocol's default prices. */
-    const char *prices = genesis->profile ? "" : "row_fee=10000 row_deposit=0";
+    const char *prices = genesis->profile || network.plan.ledger ? "" : "row_fee=10000 row_deposit=0";
     (void)snprintf(list, sizeof list, "%s %s", prices, network.plan.parameters ? network.plan.parameters : "");
     for (const char *word; (word = strsep(&rest, " "));)
         SIM_CHECK(!*word || parameters_add(&genesis->parameters, word), "\"%s\" is not a parameter with a valid value", word);
@@ -348,14 +356,14 @@ void network_create(uint64_t seed, struct network_plan plan)
     network = (struct network){.plan = plan};
     memcpy(network.ns + DSDN_NAMESPACE_LEN - 10, "dsdn-simul", 10);
     sim.many_providers = plan.peers;
-    if (plan.peers) celestia_use_proofs(network.ns);
+    if (plan.peers || plan.ledger) celestia_use_proofs(network.ns);
     network.coordinator = daemon_new(DAEMON_COORDINATOR, plan.peers ? "member-0" : "coordinator");
     struct genesis_options genesis = {.output = GENESIS_FILE,
                                       .network = "simulated",
                                       .profile = plan.profile,
                                       .protocol = DSDN_PROTOCOL_NEWEST,
                                       .no_recovery = !plan.recovery,
-                                      .level = plan.version == 1 ? 1 : 2,
+                                      .level = plan.ledger ? 0 : plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
                                       .chain_id = "celestia",
                                       .unsafe = true, /* scenarios shorten periods */
@@ -454,4 +462,5 @@ void network_end(void)
     for (uint32_t i = 0; i < network.daemon_cnt; i++) free(network.daemons[i]);
     for (uint32_t i = 0; i < network.plan.users; i++) free(network.users[i]);
     free(network.operator);
+    network.plan.ledger = NULL;
 }

@@ -21,7 +21,7 @@ enum { PLAN_PARAMETERS_CAP = 2048 };
 enum daemon_kind { DAEMON_COORDINATOR, DAEMON_VALIDATOR, DAEMON_NODE, DAEMON_GATEWAY };
 
 /* One program on a machine of its own. */
-struct daemon {
+struct daemon { /* NOLINT(bugprone-tagged-union-member-count): `host` is what all the options begin with */
     enum daemon_kind kind;
     struct machine *machine;
     struct process *process; /* the newest; NULL before the first start */
@@ -63,6 +63,7 @@ struct network_plan {
     uint32_t committee;     /* coordinators that share the sequencer's key; 0: a single sequencer */
     uint32_t version;       /* major protocol version; 0: the newest */
     uint32_t keep_log_days; /* of nodes and the gateway; 0: the default */
+    const struct dsdn_catalogue *ledger; /* as with --catalogue: coordinators run a ledger, whose users have no tokens */
     const char *profile; /* of the genesis; from version 4 on.  The operator gets the tokens that are left */
     const char *parameters; /* "name=value name=value"; NULL: those of mainnet */
 };

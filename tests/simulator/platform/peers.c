@@ -55,6 +55,8 @@ struct pipes {
 
 struct listener {
     struct ip_port address;
+    struct listener_options options;
+    struct port *streams;
 };
 
 struct identity {
@@ -315,12 +317,13 @@ WRAP(int, listener_open,
         return dsdn_fail_errno(error, EADDRINUSE, "cannot listen on %s", options->address);
     *listener = malloc(sizeof **listener);
     SIM_CHECK(*listener, "out of memory");
-    (*listener)->address = address;
+    **listener = (struct listener){.address = address, .options = *options};
     return DSDN_OK;
 }
 
 WRAP(void, listener_close, (struct listener * l))
 {
+    if (l) streams_stop_listening(l->streams);
     free(l);
 }
 
@@ -329,12 +332,17 @@ WRAP(struct ip_port, listener_address, (const struct listener *l))
     return l->address;
 }
 
-/* Only peers and RPC arrive at the port, and neither needs these handlers. */
+/* Only peers, RPC and streams arrive at the port, and the first two need no handler. */
 WRAP(void, listener_handle,
      (struct listener * l, enum connection_protocol protocol, void (*take)(void *, struct connection *),
       void *self))
 {
-    (void)l, (void)protocol, (void)take, (void)self;
+    if (protocol != CONNECTION_SERVICE) return;
+    struct stream_port port = {
+        .loop = l->options.loop, .number = l->address.port, .take = take, .self = self};
+    streams_stop_listening(l->streams);
+    if (take) memcpy(port.key, l->options.identity->key.public_key, 32);
+    l->streams = take ? streams_listen(&port) : NULL;
 }
 
 WRAP(void, listener_handle_circuits,

@@ -161,6 +161,25 @@ bool carrier_readable(int fd);
 void celestia_begin(void);
 void celestia_end(void);
 
+/* ---- streams.c ---- */
+
+struct connection;
+struct port;
+
+struct stream_port {
+    const void *loop;
+    uint16_t number;
+    uint8_t key[32];
+    void (*take)(void *self, struct connection *c);
+    void *self;
+};
+
+struct port *streams_listen(const struct stream_port *options);
+void streams_stop_listening(struct port *p); /* NULL is fine */
+/* When the current process next has work for streams_run on that loop. */
+uint64_t streams_due(const void *loop);
+void streams_run(const void *loop);
+
 /* ---- link.c: a request and its response between two machines ---- */
 
 enum { FIRST_FREE_PORT = 50000 };

@@ -104,6 +104,7 @@ struct machine {
     bool read_only;         /* every change to a file or directory fails with EROFS */
     uint32_t sync_ms;       /* a sync blocks its thread for up to this long */
     uint32_t io_error_percent; /* of writes and syncs fail with EIO, and change nothing */
+    uint32_t syncs_until_error; /* above 0: that many-th sync fails with EIO */
     bool quota_full;        /* its chunk store has no room within its quota, from the node's next look at the log on */
     uint32_t writes_left;   /* above 0: the process freezes before that many-th write or sync, and sets `stopped` */
     bool stopped;

@@ -1,0 +1,321 @@
+/* storm.c: a ledger under faults (docs/contributing/simulator.md#a-ledger). */
+#include "services/ledger/ledger.h"
+#include "tests/simulator/ledger/payers.h"
+#include "tests/simulator/platform/private.h"
+#include "tests/simulator/scenario.h"
+
+#include <stdio.h>
+
+#define LINK_PORT "45842"
+
+enum { HOSTS_MAX = 2, FAULTS_MAX = 8, STEP_MS = 250, STORM_MS = 90000, FAULT_MS = 30000 };
+
+enum fault_kind {
+    FAULT_CRASH,
+    FAULT_POWER,
+    FAULT_FREEZE,
+    FAULT_FAILED_SYNC,
+    FAULT_SLOW_SYNCS,
+    FAULT_ISOLATED,
+    FAULT_CUT_ONE_WAY,
+    FAULT_BROKEN_CONNECTIONS,
+    FAULT_NO_CELESTIA_NODE,
+    FAULT_HALT,
+    FAULT_LOST_SUBMISSIONS,
+    FAULT_KINDS
+};
+
+static const char *const fault_names[FAULT_KINDS] = {
+    "a crash",          "a power cut",        "a pause",         "a failed sync",
+    "slow syncs",       "isolation",          "a one-way cut",   "broken connections",
+    "no Celestia node", "a halt of Celestia", "lost submissions"};
+
+struct fault {
+    enum fault_kind kind;
+    uint32_t host;
+    uint64_t begin_ms, end_ms;
+};
+
+static struct {
+    struct {
+        char link_address[32];
+        bool is_held_down; /* its service manager does not start it */
+        bool may_exit;     /* a sync has failed, or will */
+    } hosts[HOSTS_MAX];
+    bool gives_promises;
+    uint64_t outage_from, outage_to; /* a by_height between these may be missed */
+} world;
+
+static const struct ledger *ledger_of(const struct daemon *d)
+{
+    return daemon_live(d) ? (const struct ledger *)daemon_host(d) : nullptr;
+}
+
+/* ---- time ---- */
+
+/* Also plays the service manager. */
+static void step(void)
+{
+    sim_run(STEP_MS);
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        struct daemon *d = network.daemons[i];
+        const struct process_status *status = process_status(d->process);
+        SIM_CHECK(!ledger_of(d) || !ledger_of(d)->seq.evidence, "%s accuses an honest key", d->machine->name);
+        if (status->running || world.hosts[i].is_held_down) continue;
+        SIM_CHECK(status->killed || world.hosts[i].may_exit, "%s has exited: %s", d->machine->name,
+                  status->error.message);
+        world.hosts[i].may_exit = d->machine->syncs_until_error != 0;
+        daemon_start(d);
+    }
+}
+
+#define DEMAND(condition, timeout_ms, what)                                                                  \
+    for (const uint64_t end_ms = sim.now_ms + (timeout_ms); !(condition); step())                            \
+    SIM_CHECK(sim.now_ms < end_ms, "%s within %llu s", what, (unsigned long long)((timeout_ms) / SECOND))
+
+static void pass(uint64_t ms)
+{
+    for (const uint64_t end_ms = sim.now_ms + ms; sim.now_ms < end_ms;) step();
+}
+
+/* ---- the ledger ---- */
+
+/* Each host names the other as its standby, so the role can pass back and forth. */
+static void pair_hosts(void)
+{
+    (void)daemon_new(DAEMON_COORDINATOR, "standby");
+    for (uint32_t i = 0; i < HOSTS_MAX; i++) {
+        const struct daemon *other = network.daemons[!i];
+        struct coordinator_options *o = &network.daemons[i]->options.coordinator;
+        (void)snprintf(world.hosts[!i].link_address, sizeof world.hosts->link_address, "%s:" LINK_PORT,
+                       other->machine->ip);
+        o->host.coordinator = nullptr;
+        o->standby = other->key.public_key;
+        o->standby_address = world.hosts[!i].link_address;
+        o->standby_listen = "0.0.0.0:" LINK_PORT;
+        o->take_over_after_s = 10;
+    }
+}
+
+/* The live host that the log names; NULL: there is none. */
+static struct daemon *sequencer(void)
+{
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        const struct ledger *l = ledger_of(network.daemons[i]);
+        if (l && l->keys.role == LEDGER_SEQUENCER) return network.daemons[i];
+    }
+    return nullptr;
+}
+
+static void demand_promises(void)
+{
+    const uint32_t before = payers.promise_cnt;
+    if (world.gives_promises)
+        DEMAND(payers.promise_cnt > before, 10 * MINUTE, "no preconfirmation was given");
+}
+
+static void begin(uint64_t seed, uint32_t host_cnt, const char *parameters)
+{
+    memset(&world, 0, sizeof world);
+    network_create(seed, (struct network_plan){
+                             .ledger = payments_register(), .users = PAYERS, .parameters = parameters});
+    world.gives_promises = host_cnt > 1 || sim_chance(50);
+    if (host_cnt > 1)
+        pair_hosts();
+    else
+        network.coordinator->options.coordinator.preconfirm_alone = world.gives_promises;
+    for (uint32_t i = 0; i < host_cnt; i++) daemon_start(network.daemons[i]);
+    DEMAND(sequencer(), MINUTE, "the sequencer did not start");
+    payers_start();
+    demand_promises();
+}
+
+/* ---- progress ---- */
+
+static bool have_all_paid_since(const struct daemon *d, uint32_t first)
+{
+    uint32_t paid[PAYERS] = {};
+    for (uint32_t i = first; daemon_live(d) && i < payers.payment_cnt; i++)
+        paid[payers.payments[i].payer - payers.list] += payments_times(daemon_state(d), i) != 0;
+    for (uint32_t i = 0; i < PAYERS; i++)
+        if (paid[i] < 3) return false;
+    return true;
+}
+
+/* Three new payments of each payer must reach every host that is left, through Celestia. */
+static void demand_progress(void)
+{
+    const uint32_t first = payers.payment_cnt;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++)
+        if (!world.hosts[i].is_held_down)
+            DEMAND(have_all_paid_since(network.daemons[i], first), 10 * MINUTE, "the payers were not served");
+}
+
+/* ---- safety ---- */
+
+static struct dsdn_header header_of(const struct daemon *d, uint64_t sequence)
+{
+    struct dsdn_buffer buffer = {};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    current = d->process; /* the store may open a file */
+    int rc =
+        dsdn_store_read(dsdn_follow_store(ledger_of(d)->seq.follow), sequence, &buffer, &record, nullptr);
+    if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, nullptr);
+    dsdn_buffer_free(&buffer);
+    current = nullptr;
+    SIM_CHECK(!rc, "cannot read batch %llu", (unsigned long long)sequence);
+    return header;
+}
+
+/* Returns whether it was kept (docs/formats/preconfirmation.md#what-the-signer-owes). */
+static bool check_promise(const struct daemon *d, const struct promise *promise)
+{
+    const struct dsdn_preconfirmation_terms *terms = &promise->terms;
+    const struct payment *p = promise->payment;
+    const ptrdiff_t number = p - payers.payments;
+    const bool has_place =
+        dsdn_equal32(p->id, promise->id) && p->sequence == terms->sequence && p->bundle == promise->bundle;
+    if (has_place && p->height <= terms->by_height) return true;
+    const struct dsdn_header h = header_of(d, terms->sequence);
+    const bool is_bound = dsdn_equal32(h.publisher, terms->signer) && h.committee_epoch == terms->epoch &&
+                          dsdn_equal32(h.prev, terms->parent) && h.origin.height < terms->by_height;
+    SIM_CHECK(has_place || !is_bound, "the preconfirmation of payment %td is broken", number);
+    SIM_CHECK(world.outage_from < terms->by_height && terms->by_height <= world.outage_to,
+              "the preconfirmation of payment %td has lapsed, although its batch could be posted", number);
+    sim_note("the preconfirmation of payment %td has lapsed: its batch was lost until after height %llu",
+             number, (unsigned long long)terms->by_height);
+    return false;
+}
+
+/* Returns the number of preconfirmations that have lapsed. */
+static uint32_t finish(void)
+{
+    uint32_t lapsed = 0;
+    payers_settle();
+    DEMAND(payers_have_ended() && sequencer(), 10 * MINUTE, "the payments did not become final");
+    network_check_roots(nullptr);
+    const struct daemon *d = sequencer();
+    SIM_CHECK(d, "no host is the sequencer");
+    for (uint32_t i = 0; i < payers.payment_cnt; i++) {
+        const uint64_t times = payments_times(daemon_state(d), i);
+        SIM_CHECK(times == 1, "payment %u was made %llu times", i, (unsigned long long)times);
+    }
+    for (uint32_t i = 0; i < payers.promise_cnt; i++) lapsed += !check_promise(d, &payers.promises[i]);
+    sim_note("%u payments, %u preconfirmations, %u lapsed", payers.payment_cnt, payers.promise_cnt, lapsed);
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        network.daemons[i]->machine->syncs_until_error = 0;
+        if (!world.hosts[i].may_exit) daemon_stop(network.daemons[i]);
+    }
+    network_end();
+    return lapsed;
+}
+
+/* ---- faults ---- */
+
+static void set_fault(const struct fault *f, bool on)
+{
+    struct daemon *d = network.daemons[f->host];
+    struct machine *m = d->machine;
+    sim_note("%s %s: %s", on ? "begin" : "end", m->name, fault_names[f->kind]);
+    switch (f->kind) {
+    case FAULT_CRASH:
+    case FAULT_POWER:
+        world.hosts[f->host].is_held_down = on;
+        if (on && f->kind == FAULT_POWER) machine_lose_power(m);
+        if (on) daemon_kill(d);
+        break;
+    case FAULT_FREEZE:
+        if (daemon_running(d)) process_freeze(d->process, on);
+        break;
+    case FAULT_FAILED_SYNC:
+        m->syncs_until_error = on ? (uint32_t)sim_between(1, 6) : 0;
+        world.hosts[f->host].may_exit |= on;
+        break;
+    case FAULT_SLOW_SYNCS: m->sync_ms = on ? 1500 : 0; break;
+    case FAULT_ISOLATED: m->isolated = on; break;
+    case FAULT_CUT_ONE_WAY:
+        machine_cut_one_way(m, network.daemons[(f->host + 1) % network.daemon_cnt]->machine, on);
+        break;
+    case FAULT_BROKEN_CONNECTIONS: m->loss_percent = on ? 60 : 0; break;
+    case FAULT_NO_CELESTIA_NODE: m->celestia_cut = on; break;
+    case FAULT_HALT: celestia.halted = on; break;
+    default: celestia.lost_percent = celestia.unanswered_percent = on ? 40 : 0;
+    }
+}
+
+/* A seed uses only three kinds, so that they meet each other often. */
+static void play_storm(void)
+{
+    enum fault_kind kinds[3];
+    struct fault faults[FAULTS_MAX];
+    const uint64_t cnt = sim_between(2, FAULTS_MAX);
+    for (size_t i = 0; i < 3; i++) kinds[i] = (enum fault_kind)sim_random(FAULT_KINDS);
+    if (network.daemon_cnt == 1) kinds[0] = FAULT_FAILED_SYNC; /* nobody else could make up for it */
+    for (struct fault *f = faults; f < faults + cnt; f++) {
+        f->kind = kinds[sim_random(3)];
+        f->host = (uint32_t)sim_random(network.daemon_cnt);
+        f->begin_ms = STEP_MS * sim_random((STORM_MS - FAULT_MS) / STEP_MS);
+        f->end_ms = f->begin_ms + (STEP_MS * sim_between(1, FAULT_MS / STEP_MS));
+    }
+    for (uint64_t at_ms = 0; at_ms <= STORM_MS; at_ms += STEP_MS) {
+        for (const struct fault *f = faults; f < faults + cnt; f++)
+            if (at_ms == f->begin_ms || at_ms == f->end_ms) set_fault(f, at_ms == f->begin_ms);
+        step();
+    }
+}
+
+/* It follows a preconfirmation at once, so the standby has promises to keep. */
+static void lose_sequencer(void)
+{
+    demand_promises();
+    const struct daemon *lost = sequencer();
+    SIM_CHECK(lost, "no host is the sequencer");
+    sim_note("%s is lost for good", lost->machine->name);
+    world.hosts[lost != network.daemons[0]].is_held_down = true;
+    machine_lose_power(lost->machine);
+    DEMAND(sequencer(), 3 * MINUTE, "the standby did not take over");
+    demand_progress();
+}
+
+SCENARIO(ledger_faults, 32)
+{
+    begin(seed, seed % 4 ? 2 : 1, nullptr);
+    play_storm();
+    demand_progress();
+    demand_promises();
+    if (seed % 2) lose_sequencer();
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+/* Without preconfirmations, every payment needs a sync of the pool, and in an idle ledger that is the next.
+ */
+SCENARIO(ledger_failed_sync, 1)
+{
+    memset(&world, 0, sizeof world);
+    network_create(seed, (struct network_plan){.ledger = payments_register(), .users = PAYERS});
+    daemon_start(network.coordinator);
+    const struct process_status *first = process_status(network.coordinator->process);
+    pass(20 * SECOND);
+    set_fault(&(struct fault){.kind = FAULT_FAILED_SYNC}, true);
+    network.coordinator->machine->syncs_until_error = 1;
+    payers_start();
+    demand_progress();
+    SIM_CHECK(strstr(first->error.file, "pool.journal"), "the sequencer did not exit for its pool");
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+/* Nothing can be posted until the open preconfirmations have lapsed.  Their payments are still made once. */
+SCENARIO(ledger_long_outage, 1)
+{
+    enum { LAG = 30 };
+    begin(seed, 2, "origin_lag_max=30");
+    celestia.lost_percent = 100;
+    world.outage_from = celestia.height;
+    pass(2 * LAG * CELESTIA_BLOCK_MS);
+    world.outage_to = celestia.height + LAG; /* a lost submission is not repeated at once */
+    celestia.lost_percent = 0;
+    demand_progress();
+    demand_promises();
+    SIM_CHECK(finish(), "no preconfirmation has lapsed");
+}
