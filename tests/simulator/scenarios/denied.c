@@ -68,34 +68,14 @@ static bool has_all_copies(void)
     return true;
 }
 
-/* Before protocol 6.0.0, each draw of a node that refuses costs three minutes, so the upload may need resuming. */
-static int action_put_and_resume(struct dsdn *client, void *file, struct dsdn_error *error)
-{
-    int rc = action_put(client, file, error);
-    for (int i = 0; i < 5 && rc == DSDN_E_INCOMPLETE; i++) rc = action_put(client, file, error);
-    return rc;
-}
-
 static void put_files(struct test_file *files, uint32_t from, uint32_t to)
 {
     for (uint32_t i = from; i < to; i++) {
         files[i].name[0] = (char)('a' + i);
         files[i].seed = i + 1;
         if (!files[i].size) files[i].size = 9000;
-        USER_DOES(network.users[0], dsdn_state_v6(state()) ? action_put : action_put_and_resume, &files[i]);
+        USER_DOES(network.users[0], action_put, &files[i]);
     }
-}
-
-/* Before protocol 6.0.0, handovers keep assigning extra copies to an empty node, and it cannot decline them. */
-static bool has_given_up(uint32_t i)
-{
-    if (dsdn_state_v6(state())) return !node(i)->replica_cnt;
-    for (uint32_t chunk = 0; chunk < state()->tables[dsdn_TABLE_chunk].row_end; chunk++) {
-        uint32_t replica = dsdn_query_replica(state(), chunk, node_row(i));
-        if (replica != DSDN_NO_ROW && dsdn_replica_at(state(), replica)->state != DSDN_REPLICA_ASSIGNED)
-            return false;
-    }
-    return true;
 }
 
 static void give_up_an_owner(uint64_t seed, bool erases)
@@ -114,7 +94,7 @@ static void give_up_an_owner(uint64_t seed, bool erases)
     deny(refuser, network.users[0]->key.public_key);
     SIM_AWAIT(!node(refuser)->replica_cnt && has_all_copies(), 5 * MINUTE);
     put_files(files, EARLY, FILES);
-    SIM_AWAIT(has_given_up(refuser) && has_all_copies(), 60 * MINUTE); /* it can be drawn again */
+    SIM_AWAIT(!node(refuser)->replica_cnt && has_all_copies(), 60 * MINUTE); /* it can be drawn again */
     SIM_CHECK(disk_is_empty(refuser), "denied bytes are on the disk");
     SIM_CHECK(node(refuser)->status_ms == active_since_ms, "the node was quarantined");
     for (uint32_t i = 0; i < FILES; i++) USER_DOES(network.users[0], action_get, &files[i]);
