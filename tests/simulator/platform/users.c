@@ -136,7 +136,7 @@ int action_register(struct dsdn *client, void *argument, struct dsdn_error *erro
     const struct daemon *d = argument;
     const struct dsdn_registration registration = {.node = &d->key, .zone = d->zone, .address = d->address, .capacity_gb = CAPACITY_GB};
     bool active;
-    int rc = agent_begin(client, AGENT_WRITES, error);
+    int rc = agent_begin(client, AGENT_UPKEEP, error);
     if (rc) return rc;
     rc = client_stake(client, d->key.public_key, NODE_STAKE, false, error);
     if (!rc) rc = client_node_register(client, &registration, &active, error);
@@ -147,7 +147,7 @@ int action_update(struct dsdn *client, void *argument, struct dsdn_error *error)
 {
     const struct daemon *d = argument;
     uint32_t row;
-    int rc = agent_begin(client, AGENT_WRITES, error);
+    int rc = agent_begin(client, AGENT_UPKEEP, error);
     if (rc) return rc;
     rc = client_node_find(client, d->id, &row, error);
     if (!rc) rc = client_node_update(client, row, d->zone, d->address, 0, error);

@@ -40,7 +40,7 @@ struct submitted {
 static int action_submit(struct dsdn *client, void *argument, struct dsdn_error *error)
 {
     const struct submitted *s = argument;
-    int rc = agent_begin(client, AGENT_WRITES, error);
+    int rc = agent_begin(client, AGENT_UPKEEP, error);
     return rc ? rc : agent_end(client, agent_do(client, s->event, s->fields, error));
 }
 
