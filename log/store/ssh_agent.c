@@ -136,6 +136,7 @@ static int reconnect(struct agent *a, struct dsdn_error *error)
 static int transfer(struct agent *a, short direction, uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
     while (len) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): the socket does not block */
         ssize_t done = direction == POLLOUT ? send(a->fd, bytes, len, MSG_NOSIGNAL) : recv(a->fd, bytes, len, 0);
         if (done > 0) {
             bytes += done;

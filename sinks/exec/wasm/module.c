@@ -280,6 +280,7 @@ bool wasm_emit(struct wasm_module *m, uint16_t op, uint32_t a, uint64_t b, size_
         n = m->types.at[b].params;
         b = m->types.at[b].same;
         break;
+    default: break;
     }
     if (!add(m, op, n, a, b)) return false;
     return op != DSDN_WASM_table_grow || add(m, DSDN_WASM_table_fill, 0, a, 0); /* what was added */
