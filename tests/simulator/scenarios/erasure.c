@@ -220,6 +220,7 @@ static void long_pieces(uint64_t seed, uint64_t size)
     network_start();
     sim_run(5 * MINUTE);
     USER_DOES(network.users[0], action_put, &file);
+    SIM_AWAIT(is_whole(&file), CELESTIA_BLOCK_MS / 2); /* the client may read the block first */
     struct daemon *first = holder_of(file.object, 2), *second = holder_of(file.object, 3);
     const char *path = lose_file(first, chunk_of(file.object, 2));
     SIM_AWAIT(!access(path, F_OK), HOUR);
