@@ -398,7 +398,7 @@ static struct dsdn_archive_info info_of(const char *path)
 static void a_recording_grows_by_each_day(void **state)
 {
     const struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len}};
-    struct dsdn_archive_writer *w;
+    struct dsdn_archive_writer *w = NULL;
     (void)state;
     assert_false(archive_create_in_format(1, &dsdn_io_system, "grown1.partial", &options, &w, NULL));
     dsdn_archive_writer_close(w);
