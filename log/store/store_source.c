@@ -47,6 +47,12 @@ static int trimmed(const struct log_source *s, uint64_t first, struct dsdn_error
         (unsigned long long)first);
 }
 
+static int rolled_back(const struct log_source *s, struct dsdn_error *error)
+{
+    return dsdn_fail_at(error, DSDN_E_ROLLED_BACK, s->segments.dir, DSDN_NO_OFFSET,
+                        "the log was rolled back while it was being read; open it again");
+}
+
 /* The list of segments cannot be refreshed once its last one has been trimmed away.  NOT_FOUND would tell
  * the caller that the log lacks a batch which it may well hold. */
 static int explain_missing(const struct log_source *s, struct dsdn_error *error)
@@ -70,8 +76,7 @@ static int explain(struct log_source *s, int rc, struct dsdn_error *error)
         return rc == DSDN_E_NOT_FOUND ? explain_missing(s, error) : rc;
     uint64_t first = s->segments.durable.first_sequence;
     if (!cut) return rc == DSDN_E_NOT_FOUND && s->cursor.sequence < first ? trimmed(s, first, error) : rc;
-    return dsdn_fail_at(error, DSDN_E_ROLLED_BACK, s->segments.dir, DSDN_NO_OFFSET,
-                        "the log was rolled back while it was being read; open it again");
+    return rolled_back(s, error);
 }
 
 /* Make sure that there are bytes at the cursor: enter the next segment, or look whether more became durable.
@@ -113,10 +118,19 @@ static void jump_to_mark(struct log_source *s, uint64_t sequence)
         memcpy(&s->cursor, s->marks.bytes + number * sizeof s->cursor, sizeof s->cursor);
 }
 
-static bool follows(const struct dsdn_record *record, const uint8_t hash[32])
+/* A header that did not come with the record before it may be of a branch that has replaced that record.  So
+ * unless its batch continues the cursor's, the durable mark must show that nothing was cut. */
+static int check_branch(struct log_source *s, const struct dsdn_record *record, struct dsdn_error *error)
 {
     struct dsdn_header header;
-    return !dsdn_header_decode(record->batch, record->len, &header, NULL) && dsdn_equal32(header.prev, hash);
+    struct dsdn_durable now;
+    bool damaged;
+    const struct dsdn_segments *known = &s->segments;
+    if (!dsdn_header_decode(record->batch, record->len, &header, NULL) &&
+        dsdn_equal32(header.prev, s->cursor.head))
+        return DSDN_OK;
+    int rc = dsdn_durable_read(known->io, known->durable_fd, known->durable_path, &now, &damaged, error);
+    return rc || now.cuts == known->durable.cuts ? rc : rolled_back(s, error);
 }
 
 /* One read a record: all of it, and the header of the record behind it. */
@@ -132,8 +146,6 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     const struct dsdn_io *io = s->segments.io;
     const struct dsdn_segment_info *info = here(s);
     struct dsdn_segment_record head;
-    const struct dsdn_segment_cursor before = s->cursor;
-    const bool was_read_ahead = s->has_head;
     uint64_t offset = s->cursor.offset, left = info->bytes - offset;
     if (left < DSDN_RECORD_HEADER_LEN)
         rc = dsdn_fail_at(error, DSDN_E_TRUNCATED, info->path, info->bytes,
@@ -141,7 +153,6 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     else if (!s->has_head)
         rc = dsdn_io_read_at(io, s->fd, s->head, sizeof s->head, offset, info->path, error);
     if (rc) return explain(s, rc, error);
-    s->has_head = true;
     dsdn_segment_record_decode(s->head, &head);
     if ((rc = dsdn_segment_check(&head, &s->cursor, info->bytes, info->path, error)))
         return explain(s, rc, error);
@@ -155,13 +166,13 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
         rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, info->path, offset, "a record changed while it was read");
     if (rc) return explain(s, rc, error);
     buffer->len = len;
+    const int described = dsdn_segment_describe(&head, buffer->bytes, info->path, offset, record, error);
+    if (!described && !s->has_head && (rc = check_branch(s, record, error))) return rc;
     memcpy(s->head, buffer->bytes + len, ahead);
     s->has_head = ahead != 0;
     mark(s);
     dsdn_segment_advance(&s->cursor, &head);
-    rc = dsdn_segment_describe(&head, buffer->bytes, info->path, offset, record, error);
-    /* A header that did not come with the record before it may be of a branch that has replaced that record. */
-    return rc || (!was_read_ahead && !follows(record, before.head)) ? explain(s, rc, error) : DSDN_OK;
+    return described ? explain(s, described, error) : DSDN_OK;
 }
 
 /* Use the index's word on where sequence stands, if the record there agrees. */
