@@ -2,7 +2,6 @@
 #include "client/agent.h"
 
 #include "adapters/primary.h"
-#include "client/environment.h"
 #include "log/key_file.h"
 #include "log/text/env_file.h"
 #include "log/text/node_url.h"
@@ -203,7 +202,6 @@ int dsdn_open(const struct dsdn_options *options, struct dsdn **client, struct d
     if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a client");
     a->lock = a->copy.locks = -1;
     int rc = take_options(a, options, error);
-    if (!rc && a->options.use_environment) rc = client_environment_check(error);
     if (!rc) rc = client_path(a->options.home, "key", key, error);
     if (!rc) rc = load_key(a, key, error);
     if (!rc) rc = coordinators_open(&a->coordinators, a->options.coordinator, error);

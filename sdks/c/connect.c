@@ -2,6 +2,7 @@
 #include "sdks/c/private.h"
 
 #include "client/dev/dev.h"
+#include "client/environment.h"
 #include "log/private_dir.h"
 #include "views/address.h"
 #include "views/tokens.h"
@@ -82,7 +83,8 @@ static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct 
     struct sdk_options *o = &call->options;
     char home[PATH_MAX], key[65];
     bool is_development = false;
-    int rc = choose_home(o, home, &is_development, error);
+    int rc = client_environment_check(error);
+    if (!rc) rc = choose_home(o, home, &is_development, error);
     struct dsdn_options options = {.struct_size = sizeof options,
                                    .home = home,
                                    .key_file = o->key_file,
