@@ -78,7 +78,7 @@ static void an_upgrade_needs_a_known_version_and_a_day(void **unused)
     succeeds(decide(CAROL, "upgrade 7.0.0"));
     options = (struct govern_options){.yes = true, .unsafe = true, .delay_ms = 2 * DAY_MS};
     succeeds(decide(CAROL, "upgrade 99.0.0"));
-    fails(USAGE, "from protocol 7.0.0", decide(CAROL, "founder none none"));
+    fails(USAGE, "must upgrade to 7.0.0", decide(CAROL, "founder none none"));
 }
 
 static void scheduled_changes_count_at_their_heights(void **unused)

@@ -262,8 +262,10 @@ static void only_a_live_source_is_waited_for(void **state)
     (void)state;
     open_history((struct history){HONEST, 0, 19});
     chain_grows = true;
-    fails(audit_replay, VERIFYING(offer(RECORDING, 10), .to = time_of(9), .timeout = WEEK_S),
-          DSDN_E_INCOMPLETE, "may lack batches");
+    fails(audit_replay, VERIFYING(offer(RECORDING, 10), .to = time_of(9), .timeout = WEEK_S), DSDN_E_USAGE,
+          "--timeout has no effect");
+    fails(audit_replay, VERIFYING(offer(RECORDING, 10), .to = time_of(9)), DSDN_E_INCOMPLETE,
+          "may lack batches");
     fails(audit_replay, VERIFYING(offer(PEERS, 10), .to = time_of(9)), DSDN_E_INCOMPLETE, "may lack batches");
     succeeds(audit_replay, VERIFYING(offer(PEERS, 10), .to = time_of(9), .timeout = WEEK_S));
     has_string("root", hex(net.roots[9]));

@@ -415,7 +415,7 @@ static void an_outdated_network_refuses_already_the_plan(void **unused)
     DOES(ALICE, DELEGATE, "one", "300");
     dsdn_sys_head_edit(chain_state(&w.chain), 0)->version = DSDN_PROTOCOL(6, 0, 0);
     dsdn_state_settle(chain_state(&w.chain));
-    REFUSES(ALICE, UNDELEGATE, "one", "50", "must upgrade");
+    DOES(ALICE, UNDELEGATE, "one", "50"); /* delegations weigh in the vote on the upgrade */
     REFUSES(VALIDATOR, COMMISSION, NULL, "1", "must upgrade");
     DOES(ALICE, PAY, address(CAROL), "1");
 }

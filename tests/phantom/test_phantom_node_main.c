@@ -78,7 +78,7 @@ static const struct command_line lines[] = {
     {"run d --config unknown.toml", 1, "line 2: unknown setting header_cap"},
     {"run d --config negative.toml", 1, "from 0 to 1000000"},
     {"run d --config broken.toml", 1, "line 1"},
-    {"init n --genesis g --note text", 2, "--note has no effect"},
+    {"init n --genesis g --note text", 1, "--note has no effect"},
     {"init n --set seats=65", 1, "1 to 64"},
     {"init n", 0, "seat key"},
     {"devnet n", 1, "is not a devnet"},

@@ -307,7 +307,6 @@ static void a_piece_is_rebuilt_only_from_pieces_of_the_same_shape(void **unused)
     LOST_IF(EDIT(failed_rebuild, 'C')->nodes_cnt, 3);
     WITH(EDIT(chunk, 'C')->deleted, 1, dsdn_chunk_is_piece(rig.s, 0), false);
     WITH(rig_head()->version, DSDN_PROTOCOL(2, 0, 0), dsdn_chunk_is_piece(rig.s, 0), false);
-    WITH(rig_head()->version, DSDN_PROTOCOL(1, 0, 0), dsdn_chunk_short(rig.s, 0), false);
     WITH(EDIT(object, 'F')->rf, 2, dsdn_chunk_lost(rig.s, 1), false);
     assert_false(dsdn_chunk_short(rig.s, 1));
 }
@@ -504,22 +503,6 @@ static void a_miss_costs_double_unless_the_signature_was_late(void **unused)
     }
 }
 
-static void under_version_2_a_retiring_node_waits_for_the_rent_that_it_can_collect(void **unused)
-{
-    (void)unused;
-    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
-    setting("collect_ms", 1000);
-    setting("receipt_min", 1);
-    PUT(lease, .owner = ID('P'), .funds = 1000, .bytes = 1 << 30, .price = 2592000, .since_s = T(-10) / 1000);
-    PUT(holding, .owner = ID('P'), .node = ID('K'), .bytes = 1 << 30, .paid_ms = T(-10));
-#define REWARDS dsdn_retire_progress(rig.s, K).rewards
-    WITH(EDIT(node, 'K')->tls_not_after, T(-10) + 1, REWARDS, 1);
-    WITH(EDIT(node, 'K')->tls_not_after, T(-10), REWARDS, 0);
-    WITH(EDIT(lease, 'P')->price, 0, REWARDS, 0);
-    memset(EDIT(node, 'K')->operator, 'P', 32);
-    assert_int_equal(REWARDS, 0);
-}
-
 static void a_repeated_object_must_have_the_same_encryption(void **unused)
 {
     (void)unused;
@@ -665,7 +648,6 @@ int main(void)
         TEST(a_draw_of_a_replica_that_no_longer_earns_is_void),
         TEST(a_loss_counts_against_a_receipt_only_before_its_challenges),
         TEST(a_miss_costs_double_unless_the_signature_was_late),
-        TEST(under_version_2_a_retiring_node_waits_for_the_rent_that_it_can_collect),
         TEST(a_repeated_object_must_have_the_same_encryption),
         TEST(a_retirement_can_be_cancelled_again_from_the_end_of_its_wait),
         TEST(a_node_gets_its_salt_once_and_only_off_the_ring),

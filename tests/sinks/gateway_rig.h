@@ -23,6 +23,7 @@ struct stored {
     uint8_t key[32], content[32], root[32], hashes[DSDN_LEAVES_MAX][32];
     uint8_t *bytes;
     uint32_t size;
+    bool is_lost; /* not even a former holder has it */
 };
 
 enum kind { HONEST, DEAD, SILENT, WRONG_LEAVES };
@@ -46,7 +47,7 @@ static uint8_t *big;
 static inline const struct stored *chunk_find(const uint8_t key[32])
 {
     for (uint32_t i = 0; i < chunk_cnt; i++)
-        if (dsdn_equal32(chunks[i].key, key)) return &chunks[i];
+        if (!chunks[i].is_lost && dsdn_equal32(chunks[i].key, key)) return &chunks[i];
     return NULL;
 }
 
@@ -104,7 +105,8 @@ static inline void chunk_add(struct file *f, const uint8_t object[32], uint8_t *
 {
     struct stored *c = &chunks[chunk_cnt];
     uint32_t leaves = dsdn_leaves(size);
-    *c = (struct stored){.bytes = bytes, .size = size, .key = {(uint8_t)(++chunk_cnt), 7}};
+    *c = (struct stored){
+        .bytes = bytes, .size = size, .key = {(uint8_t)(++chunk_cnt), 7}, .is_lost = f->stray};
     dsdn_sha256(bytes, size, c->content);
     for (uint32_t i = 0; i < leaves; i++)
         dsdn_leaf_hash(bytes + (size_t)i * DSDN_LEAF_BYTES, dsdn_leaf_size(size, i), c->hashes[i]);

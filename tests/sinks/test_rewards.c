@@ -6,8 +6,12 @@
 
 #include "roles/authority/authority.h"
 #include "roles/authority/receipts.h"
+#include "roles/protocol.h"
 #include "roles/receipts/rewards.h"
 #include "sinks/node/node.h"
+
+/* Nodes collect only into pots, but they still claim the receipts that an outdated network has for single owners. */
+enum { PER_OWNER = 2, NEWEST = DSDN_PROTOCOL_NEWEST >> 32 };
 
 static struct chain chain;
 static struct file file;
@@ -36,6 +40,7 @@ static uint32_t batch(const uint8_t *bundle, size_t len)
 {
     uint32_t events;
     chain.time_ms += 1000;
+    if (chain.height) chain.height++, chain.origin_ms = chain.time_ms; /* a draw needs a new header */
     assert_int_equal(dsdn_authority_look(authority, chain_state(&chain), chain.time_ms, &events, &error), 0);
     assert_int_equal(dsdn_authority_say(authority, chain.log.builder, &error), 0);
     if (len) assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, bundle, len, &error), 0);
@@ -45,14 +50,17 @@ static uint32_t batch(const uint8_t *bundle, size_t len)
 }
 
 /* NODE_0 .. NODE_0 + 2 keep a file of BOB, who pays a base unit a second for each copy. */
-static void begin(uint32_t *asked, uint32_t events_max)
+static void begin(uint8_t version, uint32_t *asked, uint32_t events_max)
 {
-    rent_open(&chain, (struct chain_options){.parameters = {{"claim_ms", 10000000},
+    rent_open(&chain, (struct chain_options){.version = version,
+                                             .primary = version == NEWEST,
+                                             .parameters = {{"claim_ms", 10000000},
                                                             {"receipt_min", 10},
                                                             {"rent_grace_ms", 0},
                                                             {"rent_look_ms", 20000},
                                                             {"row_fee", 0}}});
     chain_set(&chain, "storage_price", PRICE);
+    if (version == NEWEST) chain_set(&chain, "collect_ms", 20000);
     gives(OK, rent_pay(&chain, BOB, BOB, 1000000));
     file_store(&chain, &file, BOB, 1, 3);
     authority = dsdn_authority_new(
@@ -71,7 +79,7 @@ static void the_authority_signs(void **unused)
     (void)unused;
     uint32_t asked = 0;
     struct dsdn_ev_receipt_signed e;
-    begin(&asked, 4);
+    begin(PER_OWNER, &asked, 4);
     assert_int_equal(batch(NULL, 0), 0);
     chain_at(&chain, chain.time_ms + 100000);
     for (int i = 0; i < NODES; i++) gives(OK, rent_collect(&chain, NODE_0 + i, BOB));
@@ -209,7 +217,7 @@ static void a_node_earns(void **unused)
     for (uint64_t seed = 1; seed <= (seeds ? strtoull(seeds, NULL, 10) : 20); seed++) {
         struct host h;
         uint32_t asked = 0;
-        begin(&asked, 0);
+        begin(NEWEST, &asked, 0);
         uint64_t since_ms = chain.time_ms, before = chain_balance(&chain, ALICE);
         host_open(&h, seed, 0);
         pass_time(&h, 100, 30);
@@ -233,7 +241,7 @@ static void when_asked(void **unused)
     (void)unused;
     struct host h;
     uint32_t asked = 0;
-    begin(&asked, 0);
+    begin(NEWEST, &asked, 0);
     uint64_t since_ms = chain.time_ms;
     host_open(&h, 1, DSDN_NODE_ASKED);
     pass_time(&h, 100, 0);
@@ -261,9 +269,9 @@ static void when_asked(void **unused)
     h.node_options.collect_ms = 0;
     h.node = dsdn_node_new(&h.node_options);
     chain_set(&chain, "direct_fee", 100);
-    pass_time(&h, 100, 0);
+    pass_time(&h, 400, 0);
     assert_int_equal(count(since_ms).stage[DSDN_REWARD_PAID].cnt, 1);
-    pass_time(&h, 250, 0);
+    pass_time(&h, 150, 0);
     assert_int_equal(count(since_ms).stage[DSDN_REWARD_PAID].cnt, 2);
     host_close(&h);
     end();
@@ -279,7 +287,7 @@ static void a_receipt_is_drawn_anew(void **unused)
         struct file other;
         struct dsdn_node_out out = {.job = NULL};
         uint32_t asked = 0;
-        begin(&asked, 0);
+        begin(PER_OWNER, &asked, 0);
         host_open(&h, 1, DSDN_NODE_ASKED);
         pass_time(&h, 30, 0);
         gives(OK, rent_collect(&chain, NODE_0, BOB));

@@ -572,7 +572,8 @@ static void a_key_is_checked_before_it_is_added(void **state)
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
         assert_int_equal(s3_keys_add(&keys, &wrong[i], NULL), DSDN_E_USAGE);
     wrong[3].expires--;
-    keys.keys = calloc(keys.cnt = S3_KEYS_MAX - 1, sizeof *keys.keys);
+    keys.keys = calloc(S3_KEYS_MAX, sizeof *keys.keys); /* a set that has keys has room for all */
+    keys.cnt = S3_KEYS_MAX - 1;
     assert_int_equal(s3_keys_add(&keys, &wrong[3], NULL), DSDN_OK);
     *wrong[3].name = *wrong[3].id = 'x';
     assert_int_equal(s3_keys_add(&keys, &wrong[3], NULL), DSDN_E_TOO_LARGE);

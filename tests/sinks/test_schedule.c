@@ -653,11 +653,11 @@ static void what_is_over_is_neither_given_nor_taken_back(void **unused)
     assert_int_equal(speaks(), 1);
     set_status(NODE_0, DSDN_NODE_QUARANTINED);
     assert_true(dsdn_dispatch_orphan(state(), work(row)->due_ms - 1, &at, &e));
+    chain_at(&chain, work(row)->due_ms);
     at = 0;
-    assert_false(dsdn_dispatch_orphan(state(), work(row)->due_ms, &at, &e)); /* its deadline does that */
+    assert_false(dsdn_dispatch_orphan(state(), chain.time_ms, &at, &e)); /* its deadline has done that */
 
     /* A row that ends while it is queued. */
-    chain_at(&chain, work(row)->due_ms);
     chain_at(&chain, work(row)->end_ms);
     assert_false(dsdn_table_live(&state()->tables[dsdn_TABLE_workload], row));
     at = 0;
