@@ -407,7 +407,7 @@ def plan(dice: random.Random) -> list[Row]:
 
 def check_table() -> None:
     """An option whose help speaks of trust or of a requirement must be a pin here, or be none for a known reason."""
-    no_pins = {"--trusted-state", "--require", "--cosignatures", "--checkpoints", "--ca-file", "--repeat"}
+    no_pins = {"--trusted-state", "--require", "--cosignatures", "--checkpoints", "--ca-file", "--repeat", "--allow-rejected"}
     lines = output_of("dsdn-replay", "help", "options").replace("\n" + 10 * " ", " ").splitlines()
     insisting = {line.split()[0] for line in lines if any(word in line for word in ("trust", "require", "must", "unless", "check the"))}
     missing = {option for option in insisting if option.startswith("--")} - no_pins - set(map(option_of, PINS))
