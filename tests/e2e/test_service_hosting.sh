@@ -11,9 +11,6 @@ answers v1:empty
 inside() { ends 0 dsdn exec notes -- sh -c "$1"; }
 save_failures() { fetch "http://127.0.0.1:$(number http "$dev/node-$active.out")/metrics" | grep -qx "dsdn_services_unsaved $1"; }
 
-service_on "$active"
-succeeds service_calls "$(text genesis status)" "$DSDN_HOME/key" notes "$(text node status)" "127.0.0.1:$(<"$dev/node-$active.port")"
-
 # ---- a crash and a planned move lose nothing, although no save was due ----
 set_note unsaved
 inside 'cd /data; mkdir -p a/empty; ln -s ../note a/link; : >a/zero; head -c 3000000 /dev/urandom >a/big; md5sum a/big >sum'
@@ -52,9 +49,15 @@ inside 'printenv TOKEN'
 says "$secret"
 ! grep -rlsF -D skip --exclude-dir=layers -f <(echo "$secret") "$dev" /proc/[0-9]*/cmdline | grep . || fail "the secret is readable"
 
-# ---- saves that fail are reported, and made up for ----
+# ---- requests that `dsdn` never sends are refused ----
+# This deployment restarts the service with a new key for /data, because a node has left.  service_calls writes that key to data.key.
 sed -i 's/3600/5/' notes/dsdn.yaml
 ends 0 dsdn deploy notes --yes
+settle
+service_on "$active"
+succeeds service_calls "$(text genesis status)" "$DSDN_HOME/key" notes "$(text node status)" "127.0.0.1:$(<"$dev/node-$active.port")"
+
+# ---- saves that fail are reported, and made up for ----
 spoil_data
 await save_failures 1 || fail "no metric for a save that is too large"
 ends 0 dsdn logs notes

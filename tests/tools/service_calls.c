@@ -36,8 +36,8 @@ static enum mux_code call(const struct dsdn_sign_key *as, uint8_t kind, const ui
     return response.code;
 }
 
-static void expect_refusal(const struct dsdn_sign_key *signer, const struct service_description *d,
-                           const char *reason)
+static void expect_reset(const struct dsdn_sign_key *signer, const struct service_description *d,
+                         enum mux_code code, const char *reason)
 {
     uint8_t bytes[SERVICE_DESCRIPTION_MAX], service[32];
     size_t len;
@@ -48,8 +48,14 @@ static void expect_refusal(const struct dsdn_sign_key *signer, const struct serv
     service_id(starts ? signer->public_key : owner.public_key, d->header.name, service);
     assert_int_equal(
         call(signer, starts ? SERVICE_START : SERVICE_STOP, service, (struct dsdn_view){bytes, len}),
-        MUX_REFUSED);
+        code);
     if (!strstr(response.reason, reason)) fail_msg("no \"%s\" in: %s", reason, response.reason);
+}
+
+static void expect_refusal(const struct dsdn_sign_key *signer, const struct service_description *d,
+                           const char *reason)
+{
+    expect_reset(signer, d, MUX_REFUSED, reason);
 }
 
 static void others_can_only_probe(void **unused)
@@ -71,7 +77,7 @@ static void a_description_needs_a_new_generation_and_a_fitting_slot(void **unuse
     d.header.generation += 2;
     expect_refusal(&stranger, &d, "not between");
     d.body.data_seed[0] ^= 1;
-    expect_refusal(&owner, &d, "cannot change");
+    expect_reset(&owner, &d, MUX_UNAVAILABLE, "another key for /data"); /* the owner still pays for the old one */
     d.body.manifest.len /= 2;
     expect_refusal(&owner, &d, "manifest");
     d.body.memory_mb = 1 << 20;
