@@ -151,7 +151,7 @@ int dsdn_store_verify(struct dsdn_store *store, uint64_t *verified, struct dsdn_
 /* dsdn_store_source makes a source of kind "log" over the durable part of an open log.  It has its own
  * descriptors, so `next` may run on another thread than the store; seek uses the store's index and belongs to
  * the store's thread.  Close it before the store. next: AGAIN at the durable end; a later call sees what
- * became durable since.  CHAIN when the log was rolled back since the source was opened: open another one. */
+ * became durable since.  ROLLED_BACK when that has happened since the source was opened: open another one. */
 int dsdn_store_source(struct dsdn_store *store, struct dsdn_source **out, struct dsdn_error *error);
 
 /* dsdn_log_source_open opens dir for reading and a source over it, which owns both.  genesis_hash may be

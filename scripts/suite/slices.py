@@ -16,7 +16,7 @@ from pathlib import Path
 from jobs import Job, determinism, fuzzers, tests_of, threaded_tests
 from planted import planted_bugs
 
-SHORT_SECONDS = 15  # every run has the tests that cost no more than this
+SHORT_SECONDS = 14  # every run has the tests that cost no more than this
 SLICES = 12
 BUDGET_MINUTES = 75
 CORES = 2

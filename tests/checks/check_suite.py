@@ -103,8 +103,8 @@ class Suite(unittest.TestCase):
         record.write_text(json.dumps({**json.loads(record.read_text()), "turn": number - 1}))
 
     def test_cost_decides_what_every_run_has(self):
-        self.add("test_cheap", "slow 15 all node")
-        self.add("test_dear", "slow 16 all -")
+        self.add("test_cheap", "slow 14 all node")
+        self.add("test_dear", "slow 15 all -")
         self.add("test_short", "short 70 plain -")
         self.add("test_promised", "always 100 plain node")
         self.commit()

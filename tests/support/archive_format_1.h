@@ -13,6 +13,7 @@ static inline int archive_create_in_format(uint32_t format, const struct dsdn_io
                                            struct dsdn_archive_writer **out, struct dsdn_error *error)
 {
     enum { VERSION_AT = 8, CRC_AT = 92 };
+    *out = nullptr;
     if (format == DSDN_ARCHIVE_VERSION) return dsdn_archive_create(io, path, options, out, error);
     struct dsdn_buffer header = {};
     int rc = dsdn_archive_header_encode(options, &header, error);
