@@ -130,7 +130,7 @@ static int refuse_limits(scmp_filter_ctx filter, uint32_t last)
     for (uint32_t from = 1, size; !rc && from <= last; from += size) {
         for (size = from & -from; from + size - 1 > last;) size /= 2;
         rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SCMP_SYS(prlimit64), 1,
-                              SCMP_A0(SCMP_CMP_MASKED_EQ, -size, from));
+                              SCMP_A0(SCMP_CMP_MASKED_EQ, UINT32_MAX & ~(size - 1), from));
     }
     return rc;
 }
