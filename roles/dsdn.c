@@ -84,7 +84,7 @@ static const uint16_t form_1[] = {0x0101, 0x0102, 0x0201, 0x0202, 0x0203, 0x0204
 
 static const uint64_t versions[] = {DSDN_PROTOCOL(1, 0, 0), DSDN_PROTOCOL(2, 0, 0), DSDN_PROTOCOL(3, 0, 0),
                                     DSDN_PROTOCOL(4, 0, 0), DSDN_PROTOCOL(5, 0, 0), DSDN_PROTOCOL(6, 0, 0),
-                                    DSDN_PROTOCOL_NEWEST,   0};
+                                    DSDN_PROTOCOL(7, 0, 0), DSDN_PROTOCOL_NEWEST,   0};
 
 static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), dsdn_rent_migration_rows, dsdn_rent_migrate}, /* first: it decides which objects are gone */

@@ -9,7 +9,7 @@
 #include "log/error.h"
 #include "log/event.h"
 
-#define DSDN_PROTOCOL_NEWEST      DSDN_PROTOCOL(7, 0, 0)
+#define DSDN_PROTOCOL_NEWEST      DSDN_PROTOCOL(8, 0, 0)
 #define DSDN_PROTOCOL_OLDEST_FULL DSDN_PROTOCOL(7, 0, 0)
 
 static inline bool dsdn_protocol_is_outdated(uint64_t version)

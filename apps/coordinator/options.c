@@ -255,7 +255,7 @@ static const struct cli_option options[] = {
      "Events that store or delete files count as one sixteenth, and a node's first proofs do "
      "not count.", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
-     "move a network that has no founders, such as a devnet, to protocol 7.0.0, or a ledger to its newest rules; upgrade all programs first", NULL},
+     "move a network that has no founders, such as a devnet, to protocol 8.0.0, or a ledger to its newest rules; upgrade all programs first", NULL},
     {"standby", 0, CLI_READ, "PUBLIC_KEY|none", 0, 0, 0, RUN | SERVE, NULL, NULL,
      "announce the key that may replace a ledger's sequencer, or withdraw it\n"
      "Without this option, the announcement stays as it is.", read_standby},
@@ -356,7 +356,7 @@ static const struct cli_option options[] = {
     {"config", 0, CLI_TEXT, "FILE", AT(description), 0, 0, INIT, NULL, "FILE",
      "a YAML file with the network's name, validators, parameters, bootstrap nodes and regions\n"
      "See docs/reference/profiles.md.", NULL},
-    {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network, 7.0.0 or later (7.0.0)",
+    {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network, 7.0.0 or later (8.0.0)",
      read_protocol},
     {"feature-level", 0, CLI_NUMBER, "N", AT(network.level), 0, 2, INIT, NULL, NULL,
      "0: files only; 1: also accounts and stake; 2: also paid storage and computing (0; with --profile, 2)", NULL},

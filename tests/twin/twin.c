@@ -352,7 +352,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
         return false;
     if (batch->len > setting(t, "batch_max")) return false;
     uint64_t version = version_for(t, b);
-    if (version > DSDN_PROTOCOL(7, 0, 0) || version != DSDN_PROTOCOL(version >> 32, 0, 0)) return false;
+    if (version > DSDN_PROTOCOL(8, 0, 0) || version != DSDN_PROTOCOL(version >> 32, 0, 0)) return false;
     if (same(b->publisher, nobody)) {
         if (!takeover_valid(t, batch, certificate)) return false;
     } else if (!next_epoch(t, b) && (!same(b->publisher, get_bytes(h, "authority")) ||
