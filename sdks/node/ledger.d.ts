@@ -26,12 +26,15 @@ export interface Schema {
   rules: number;
   events: EventType[];
   atomic: EventType | null;
+  /** Null or absent while the ledger does not remember references. */
+  reference?: EventType | null;
   tables: {name: string; doc: string; id: number; role: number; columns: Column[]; indexes?: Index[]}[];
   codes: {name: string; doc: string; code: number}[];
 }
 
 export interface Event { type: string; payload: Record<string, unknown> }
 export interface Outcome extends Event { transaction: string; author: string; outcome: string; code: string | null }
+/** In JSON, its bytes are hex digits. */
 export interface Transaction { id: string; bytes: Uint8Array }
 /** A transaction, or only its bytes, also in hex. */
 export type Stored = {id?: string; bytes: Uint8Array | string} | Uint8Array | string;
@@ -56,6 +59,8 @@ export interface Sent {
   id: string;
   sequence: number;
   state: State;
+  /** An earlier transaction had the same reference.  The place and the preconfirmation are that one's. */
+  repeated?: true;
   /** Only in the state 'preconfirmed'.  Its signature has been checked. */
   preconfirmation?: Preconfirmation;
   /** Only in that state: what to submit again if the preconfirmation is not kept. */
@@ -117,16 +122,19 @@ export interface SubmitOptions {
   /** With 'preconfirmed', the call ends at the sequencer's promise if it gives one. */
   wait?: State;
 }
-export interface SendOptions extends SubmitOptions {
+export interface SignOptions {
   /** With false, each event of a list counts by itself. */
   atomic?: boolean;
+  /** Your own name for these events, such as an invoice's number.  It counts once for each key, whichever machine sends it. */
+  reference?: string;
 }
+export interface SendOptions extends SignOptions, SubmitOptions {}
+export interface Terms extends SignOptions { nonce: number; validUntil?: number }
 export interface ReadOptions {
   /** With 'preconfirmed', the answer includes this client's preconfirmed transactions. */
   state?: State;
 }
-export interface PrepareOptions {
-  atomic?: boolean;
+export interface PrepareOptions extends SignOptions {
   /** The least number of seconds for which it is valid, or Infinity; a day by default. */
   expiresIn?: number;
 }
@@ -151,16 +159,26 @@ export class LedgerError extends Error {
   id?: string;
   /** The index of the rejected event. */
   event?: number;
-  /** From `send` and `submit`.  'rejected' and 'never' are a transaction's answer.  After any other failure, submit it again. */
+  /** From `send` and `submit`.  'rejected', 'never' and the code REFERENCE_USED are answers.  After any other failure, submit it again. */
   outcome?: 'rejected' | 'never' | 'refused' | 'unknown';
   /** Of a rejection.  A preconfirmed one holds only if its preconfirmation is kept. */
   state?: State;
+  /** The rejection is that of an earlier transaction with the same reference. */
+  repeated?: true;
   preconfirmation?: Preconfirmation;
   /** For `submit`, if it may still take effect. */
   readonly transaction?: Transaction;
 }
 
-export class Key {
+/** A `Key`, or one whose secret is elsewhere, such as in a KMS. */
+export interface Signer {
+  /** 32 bytes, also in hex. */
+  readonly publicKey: string | Uint8Array;
+  /** The plain Ed25519 signature of these 32 bytes.  With references, it must be the same each time, as RFC 8032 says. */
+  sign(digest: Uint8Array): Uint8Array | ArrayBuffer | Promise<Uint8Array | ArrayBuffer>;
+}
+
+export class Key implements Signer {
   private constructor();
   static generate(): Promise<Key>;
   /** From 64 hex digits, as in the file of `dsdn key`. */
@@ -173,16 +191,16 @@ export class Key {
 
 export interface Ledger {
   schema: Schema;
-  /** Signs one transaction, submits it, and waits until it is on Celestia, or as `wait` says. */
-  send(key: Key, events: Event | Event[], options?: SendOptions): Promise<Sent>;
+  /** Signs one transaction, submits it, and waits until it is on Celestia, or as `wait` says.  With a `reference`, it is safe to repeat. */
+  send(key: Signer, events: Event | Event[], options?: SendOptions): Promise<Sent>;
   /** Signs one transaction with the key's next nonce, and does not submit it.  Store it, and then call `submit`. */
-  prepare(key: Key, events: Event | Event[], options?: PrepareOptions): Promise<Transaction>;
+  prepare(key: Signer, events: Event | Event[], options?: PrepareOptions): Promise<Transaction>;
   /** Submits a signed transaction and waits for its outcome.  It counts once, however often and whenever this is called. */
   submit(transaction: Stored, options?: SubmitOptions): Promise<Sent>;
   /** Waits until the transaction is on Celestia as it was promised.  Fails otherwise, and for a rejection. */
   confirm(preconfirmation: Preconfirmation): Promise<Sent>;
   /** Makes the bytes for POST /bundles, without a request. */
-  sign(key: Key, events: Event | Event[], terms: {nonce: number; validUntil?: number; atomic?: boolean}): Promise<Transaction>;
+  sign(key: Signer, events: Event | Event[], terms: Terms): Promise<Transaction>;
   row(table: string, key: KeyColumn | KeyColumn[], options?: ReadOptions): Promise<Row | null>;
   /** The same, and which state it is from. */
   read(table: string, key: KeyColumn | KeyColumn[], options?: ReadOptions): Promise<Reading>;

@@ -1,40 +1,53 @@
-// authors.js: counts each key's nonces, and signs with the next one.
+// authors.js: gets each key's nonces, and signs with them.
 //
-// The server is asked for a key's highest nonce at its first use, and when another process has turned out to use the key too.  One busy
-// process could take another's nonces for ever, so each conflict in a row leaves a larger random gap.  Otherwise gaps are avoided: the
-// pool accepts a transaction in a gap, but it dies there if a batch with much higher nonces is already on its way.
+// The sequencer hands out nonces (POST /nonce/KEY), so that workers with one key never sign with the same.  That costs a round trip, so
+// `send` counts on by itself while the key has open calls, and the sequencer's answers do not say that it is shared.  Nobody asks ahead,
+// because the sequencer holds back much higher nonces while it waits for one that it has handed out.
 
 /** @import * as api from '../ledger.js' */
 /** @import {Servers} from './servers.js' */
-import {binary, toHex} from './encoding.js';
+import {binary, fromHex, integer, join, toHex} from './encoding.js';
 import {invalid} from './errors.js';
-import {seal} from './signing.js';
+import {referenceFrame, secretOf} from './references.js';
+import {randomBytes, seal, signatureOf, taggedHash} from './signing.js';
 
 /** A promise can lapse in an outage of about an hour, and its transaction must still be able to run then. */
 export const PROMISED_LIFETIME_MS = 86400000;
-const GAP_MAX = 4096;
 const EXPIRY_SPREAD_MS = 1 << 20;
 const LIFETIME_MAX_MS = 1000 * 365 * 86400000; // stands for Infinity, and leaves room for the random part
-const PREPARE_TRUSTS_COUNT_MS = 1000; // a conflict costs a stored transaction a whole block, so `prepare` asks more often
+const COUNTS_ALONE_MS = 10000;
+const NONCES_MAX = 16384; // of one request
+const PERMIT_MS = 30 * 60000;
+const hashPermit = taggedHash('dsdn/nonces/1');
+
+/** What a transaction is made from.  @typedef {{key: api.Signer, frames: Uint8Array[], reference?: string}} Draft */
+
+/** @typedef {{key: api.Signer, count: number, isStored: boolean, since: number} & PromiseWithResolvers<number>} Wish For nonces in a row. */
 
 /** What a client knows about one key. */
 export class Author {
-  /** The last nonce that was handed out. */
+  /** The highest nonce that this client has signed with, and does not hand out again. */
   nonce = 0;
-  /** The highest one that is stored, may have been accepted, or was found taken.  Those above it can be handed out again. */
+  /** The highest one that is stored, or that a server may have accepted. */
   kept = 0;
-  /** When the server was last asked for it; -Infinity if it must be asked before the next signature. */
-  askedAt = -Infinity;
-  /** @type {Promise<void> | null} */
-  asking = null;
-  /** How many times in a row its nonces were taken. */
-  conflicts = 0;
-  /** It rises when the nonces that were handed out, but not accepted, are given up. */
+  /** Until then it counts without asking. */
+  countsUntil = 0;
+  /** It rises when the transactions that were not accepted are to be signed again, where that is safe. */
   generation = 0;
+  /** @type {Wish[]} The first ones are being asked for. */
+  wishes = [];
+  /** @type {{body: Uint8Array<ArrayBuffer>, renewAt: number} | null} It proves to the sequencer that this client has the key. */
+  permit = null;
+  /** @type {Promise<Uint8Array> | null} Of its references. */
+  secret = null;
 
   /** @param {string} publicKey */
   constructor(publicKey) {
     this.publicKey = publicKey;
+  }
+
+  get countsAlone() {
+    return !this.wishes.length && performance.now() < this.countsUntil;
   }
 
   /** @param {number} nonce */
@@ -43,15 +56,27 @@ export class Author {
     this.nonce = Math.max(this.nonce, nonce);
   }
 
-  countAgain() {
-    this.generation++;
-    this.askedAt = -Infinity;
+  /** The sequencer has answered a submission.  @param {boolean} isShared */
+  hear(isShared) {
+    if (this.countsUntil) this.countsUntil = isShared ? 0 : performance.now() + COUNTS_ALONE_MS;
+  }
+
+  askAgain() {
+    this.countsUntil = 0;
+  }
+
+  /** Its last call has ended.  Nonces that were only refused must not pile up, or the next ones would be too far from the log's. */
+  rest() {
+    this.nonce = this.kept;
+    this.askAgain();
   }
 }
 
 export class Authors {
   #servers;
   #genesis;
+  /** @type {Uint8Array | undefined} This client's name at the sequencer. */
+  #worker;
   /** @type {Map<string, Author>} */
   #authors = new Map();
 
@@ -63,38 +88,93 @@ export class Authors {
 
   /** @param {string} publicKey */
   of(publicKey) {
-    const author = this.#authors.get(publicKey) ?? new Author(publicKey);
-    this.#authors.set(publicKey, author);
-    return author;
+    return this.#authors.get(publicKey) ?? /** @type {Author} */ (this.#authors.set(publicKey, new Author(publicKey)).get(publicKey));
   }
 
-  /** @param {api.Key} key */
+  /** @param {api.Signer} key */
   ofKey(key) {
-    if (typeof key?.sign !== 'function') throw invalid('the key', 'must be a Key');
-    return this.#authors.get(key.publicKey) ?? this.of(toHex(binary(key.publicKey, 'the public key', 32)));
+    if (typeof key?.sign !== 'function') throw invalid('the key', 'must be a Key, or have the members publicKey and sign');
+    return this.#authors.get(/** @type {string} */ (key.publicKey)) ?? this.of(toHex(binary(key.publicKey, 'the public key', 32)));
   }
 
-  /** Calls that come meanwhile share the request.  @param {Author} author @param {number} [since] When the timeout began. */
-  ask(author, since) {
-    return author.asking ??= this.#servers.get(`/nonce/${author.publicKey}`, {}, {anyAge: true, since}).then(({nonce, pending = 0}) => {
-      const gap = Math.floor(Math.random() * Math.min(4 ** (author.conflicts - 1), GAP_MAX));
-      author.nonce = Math.max(author.askedAt === -Infinity ? author.kept : author.nonce, nonce, pending) + gap;
-      author.askedAt = performance.now();
-    }).finally(() => { author.asking = null; });
+  /** The first of `count` nonces in a row.  Calls of one turn share a request, and so do those that come while one is under way.
+   * @param {Author} author @param {api.Signer} key @param {{count: number, isStored: boolean, since: number}} wish `since`: when the timeout began. */
+  async draw(author, key, {count, isStored, since}) {
+    if (!isStored && author.countsAlone) return (author.nonce += count) - count + 1;
+    /** @type {Wish} */
+    const wish = {key, count, isStored, since, ...Promise.withResolvers()};
+    if (author.wishes.push(wish) === 1) queueMicrotask(() => this.#fulfil(author));
+    return wish.promise;
   }
 
-  /** The random part of the expiry keeps equal events of two processes with one key apart.
-   * @param {Author} author @param {api.Key} key @param {Uint8Array[]} frames @param {number} lifetimeMs */
-  sign(author, key, frames, lifetimeMs, spreadMs = EXPIRY_SPREAD_MS) {
-    const validUntil = Math.ceil(this.#servers.nowMs + Math.min(lifetimeMs, LIFETIME_MAX_MS) + Math.random() * spreadMs);
-    return seal(this.#genesis, key, frames, ++author.nonce, validUntil);
+  /** @param {Author} author */
+  async #fulfil(author) {
+    while (author.wishes.length) {
+      let count = 0, end = 0;
+      while (end < author.wishes.length && count + author.wishes[end].count <= NONCES_MAX) count += author.wishes[end++].count;
+      try {
+        const {first, shared} = await this.#ask(author, author.wishes[0], count);
+        author.nonce = Math.max(author.nonce, first + count - 1);
+        author.countsUntil = shared ? 0 : performance.now() + COUNTS_ALONE_MS;
+        let next = first;
+        for (const wish of author.wishes.splice(0, end)) {
+          wish.resolve(next);
+          next += wish.count;
+          if (wish.isStored) author.keep(next - 1);
+        }
+      } catch (failure) {
+        for (const wish of author.wishes.splice(0, end)) wish.reject(failure);
+      }
+    }
   }
 
-  /** @param {Author} author @param {api.Key} key @param {Uint8Array[]} frames @param {number} lifetimeMs */
-  async prepare(author, key, frames, lifetimeMs) {
-    if (author.asking || performance.now() - author.askedAt > PREPARE_TRUSTS_COUNT_MS) await this.ask(author);
-    const sealed = this.sign(author, key, frames, lifetimeMs, Math.min(lifetimeMs, EXPIRY_SPREAD_MS));
-    author.keep(author.nonce);
-    return sealed;
+  /** A standby hands out nothing, and neither does a proxy that passes only some requests.  Then the highest nonce has to do.
+   * @param {Author} author @param {Wish} wish @param {number} count @returns {Promise<{first: number, shared: boolean}>} */
+  async #ask(author, {key, since}, count) {
+    const servers = this.#servers, path = `/nonce/${author.publicKey}`, body = await this.#permitOf(author, key);
+    for (let turn = 0; turn < 2 && await servers.findSequencer(since); turn++) {
+      try {
+        const answer = await servers.ask(path, {count: String(count), above: String(author.nonce)}, {anyAge: true, since, body});
+        if (Number.isSafeInteger(answer.first)) return answer;
+        break;
+      } catch (/** @type {any} */ failure) {
+        if (failure.code === 'EXPIRED' || failure.code === 'BAD_SIGNATURE') author.permit = null;
+        if (['UNAVAILABLE', 'WRONG_GENESIS', 'BAD_SIGNATURE'].includes(failure.code)) throw failure;
+        if (failure.code !== 'NO_AUTHORITY') break;
+      }
+    }
+    const {nonce, pending = 0} = await servers.ask(path, {}, {anyAge: true, since});
+    return {first: Math.max(author.nonce, nonce, pending) + 1, shared: false};
+  }
+
+  /** @param {Author} author @param {api.Signer} key */
+  async #permitOf(author, key) {
+    const {nowMs} = this.#servers;
+    if (author.permit && nowMs < author.permit.renewAt) return author.permit.body;
+    const terms = join([this.#worker ??= randomBytes(16), integer(Math.floor(nowMs + PERMIT_MS), 'the time', {width: 8})]);
+    const body = join([terms, await signatureOf(key, await hashPermit(fromHex(this.#genesis), terms))]);
+    author.permit = {body, renewAt: nowMs + PERMIT_MS / 2};
+    return body;
+  }
+
+  /** @param {Author} author @param {Draft} draft @param {number} nonce @param {number} validUntil */
+  async sign(author, {key, frames, reference}, nonce, validUntil) {
+    if (reference === undefined) return seal(this.#genesis, key, frames, nonce, validUntil);
+    author.secret ??= secretOf(this.#genesis, author.publicKey, key).catch((failure) => {
+      author.secret = null;
+      throw failure;
+    });
+    return seal(this.#genesis, key, [...frames, await referenceFrame(await author.secret, reference)], nonce, validUntil);
+  }
+
+  /** The random part keeps equal events apart, if two processes do get the same nonce.  @param {number} lifetimeMs */
+  expiry(lifetimeMs, spreadMs = EXPIRY_SPREAD_MS) {
+    return Math.ceil(this.#servers.nowMs + Math.min(lifetimeMs, LIFETIME_MAX_MS) + Math.random() * spreadMs);
+  }
+
+  /** @param {Author} author @param {Draft} draft @param {number} lifetimeMs */
+  async prepare(author, draft, lifetimeMs) {
+    const nonce = await this.draw(author, draft.key, {count: 1, isStored: true, since: performance.now()});
+    return this.sign(author, draft, nonce, this.expiry(lifetimeMs, Math.min(lifetimeMs, EXPIRY_SPREAD_MS)));
   }
 }

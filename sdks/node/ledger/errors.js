@@ -4,8 +4,8 @@
 
 export class LedgerError extends Error {
   /** @param {string} code @param {string} message
-   * @param {Pick<api.LedgerError, 'id' | 'event' | 'outcome' | 'state' | 'preconfirmation' | 'transaction'>} [details] */
-  constructor(code, message, {id, event, outcome, state, preconfirmation, transaction} = {}) {
+   * @param {Pick<api.LedgerError, 'id' | 'event' | 'outcome' | 'state' | 'repeated' | 'preconfirmation' | 'transaction'>} [details] */
+  constructor(code, message, {id, event, outcome, state, repeated, preconfirmation, transaction} = {}) {
     super(`${code}: ${message}`);
     this.name = 'LedgerError';
     this.code = code;
@@ -13,6 +13,7 @@ export class LedgerError extends Error {
     this.event = event;
     this.outcome = outcome;
     this.state = state;
+    this.repeated = repeated;
     this.preconfirmation = preconfirmation;
     // Whoever reads a log with these bytes could submit them, so they are not printed with the error.
     Object.defineProperty(this, 'transaction', {value: transaction});

@@ -2,14 +2,16 @@
 
 /** @import * as api from '../ledger.js' */
 /** @import {Event, KeyColumn, Row, Schema} from '../ledger.js' */
+/** @import {Draft} from './authors.js' */
 import {Authors, PROMISED_LIFETIME_MS} from './authors.js';
 import {encodeEvents} from './encoding.js';
 import {LedgerError, flag, invalid, isPreconfirmed, known, refusal} from './errors.js';
 import {Outbox} from './outbox.js';
 import {Preconfirmations} from './preconfirmations.js';
+import {trimmedReference} from './references.js';
 import {SELECTION_OPTIONS, keyText, selectionQuery, selects, sorted} from './selection.js';
 import {Servers} from './servers.js';
-import {Key, isSigned, seal, unseal} from './signing.js';
+import {Key, authorOf, isSigned, unseal} from './signing.js';
 import {Streams} from './streams.js';
 
 const PAGE_ROWS_MAX = 1000;
@@ -17,8 +19,20 @@ const PAGE_ROWS_MAX = 1000;
 /** @param {unknown} state @returns {Record<string, string>} */
 const stateQuery = (state) => (isPreconfirmed(state, 'state') ? {state: 'preconfirmed'} : {});
 
-/** @param {Event | Event[]} events @param {unknown} atomic The option. */
-const isAtomic = (events, atomic) => flag(atomic ?? (Array.isArray(events) && events.length > 1), 'atomic');
+/** The arguments of a call that signs.  @typedef {{key: api.Signer, events: Event | Event[], atomic: boolean, reference?: string}} Order */
+
+/** @param {api.Signer} key @param {Event | Event[]} events @param {api.SignOptions} options @returns {Order} */
+function orderOf(key, events, {atomic, reference}) {
+  return {key, events, atomic: flag(atomic ?? (Array.isArray(events) && events.length > 1), 'atomic'), reference: trimmedReference(reference)};
+}
+
+/** @param {Schema} schema @param {Order} order @returns {Draft} */
+function draftOf(schema, {key, events, atomic, reference}) {
+  if (reference !== undefined && !schema.reference) {
+    throw new LedgerError('UNSUPPORTED', 'this ledger does not remember references yet, so a repetition would count again; its operator can adopt them');
+  }
+  return {key, frames: encodeEvents(schema, events, atomic), reference};
+}
 
 /** @param {api.Stamp} answer @returns {api.Source} */
 const sourceOf = ({preconfirmed, cursor, next}) => ({state: preconfirmed ? 'preconfirmed' : 'included', cursor, next});
@@ -42,36 +56,36 @@ class Ledger {
     this.schema = schema;
   }
 
-  /** @param {api.Key} key @param {Event | Event[]} events @param {{nonce: number, validUntil?: number, atomic?: boolean}} terms */
+  /** @param {api.Signer} key @param {Event | Event[]} events @param {api.Terms} terms */
   async sign(key, events, terms) {
-    const {validUntil = 0, atomic} = known(terms, ['nonce', 'validUntil', 'atomic']);
-    return seal(this.schema.genesis, key, encodeEvents(this.schema, events, isAtomic(events, atomic)), terms?.nonce, validUntil);
+    const {validUntil = 0, ...others} = known(terms, ['nonce', 'validUntil', 'atomic', 'reference']);
+    return this.#authors.sign(this.#authors.ofKey(key), draftOf(this.schema, orderOf(key, events, others)), terms?.nonce, validUntil);
   }
 
-  /** @param {api.Key} key @param {Event | Event[]} events @param {api.PrepareOptions} [options] */
+  /** @param {api.Signer} key @param {Event | Event[]} events @param {api.PrepareOptions} [options] */
   async prepare(key, events, options) {
-    const {atomic, expiresIn = PROMISED_LIFETIME_MS / 1000} = known(options, ['atomic', 'expiresIn']);
+    const {expiresIn = PROMISED_LIFETIME_MS / 1000, ...others} = known(options, ['atomic', 'reference', 'expiresIn']);
     if (typeof expiresIn !== 'number' || !(expiresIn >= 1)) throw invalid('expiresIn', 'must be at least 1 second, or Infinity');
     const author = this.#authors.ofKey(key);
-    return this.#withFrames(events, isAtomic(events, atomic), (frames) => this.#authors.prepare(author, key, frames, 1000 * expiresIn));
+    return this.#withDraft(orderOf(key, events, others), (draft) => this.#authors.prepare(author, draft, 1000 * expiresIn));
   }
 
   /** @param {api.Stored} stored @param {api.SubmitOptions} [options] */
   async submit(stored, options) {
     const early = isPreconfirmed(known(options, ['wait']).wait, 'wait');
-    const {transaction, publicKey, nonce} = await unseal(this.schema.genesis, stored);
-    return this.#outbox.submit(this.#authors.of(publicKey), transaction, nonce, early).catch(async (failure) => {
+    const {transaction, nonce} = await unseal(this.schema.genesis, stored);
+    return this.#outbox.submit(this.#authors.of(authorOf(transaction)), transaction, nonce, early).catch(async (failure) => {
       // "Never" is true of damaged bytes too, but the application would take it for the answer to the intact ones, and pay again.
       if (failure.outcome !== 'never' || await isSigned(transaction)) throw failure;
       throw new LedgerError('BAD_SIGNATURE', 'these bytes are damaged, or were signed for another ledger', {outcome: 'refused'});
     });
   }
 
-  /** @param {api.Key} key @param {Event | Event[]} events @param {api.SendOptions} [options] */
+  /** @param {api.Signer} key @param {Event | Event[]} events @param {api.SendOptions} [options] */
   async send(key, events, options) {
-    const {atomic, wait} = known(options, ['atomic', 'wait']), early = isPreconfirmed(wait, 'wait');
+    const given = known(options, ['atomic', 'reference', 'wait']), early = isPreconfirmed(given.wait, 'wait');
     const author = this.#authors.ofKey(key);
-    return this.#withFrames(events, isAtomic(events, atomic), (frames) => this.#outbox.send(author, key, frames, early));
+    return this.#withDraft(orderOf(key, events, given), (draft) => this.#outbox.send(author, draft, early));
   }
 
   /** @param {api.Preconfirmation} preconfirmation @param {object} [options] */
@@ -87,29 +101,29 @@ class Ledger {
     return find();
   }
 
-  /** Calls `use` in the order of the calls.  Events that do not fit may be those of newer rules.
-   * @template T @param {Event | Event[]} events @param {boolean} atomic @param {(frames: Uint8Array[]) => Promise<T>} use */
-  async #withFrames(events, atomic, use) {
-    const frames = this.#encoding ? null : this.#tryToEncode(events, atomic);
-    if (frames) return use(frames);
-    const copy = structuredClone(events); // the caller may change them while they wait
+  /** Calls `use` in the order of the calls.  What does not fit the schema may fit that of newer rules.
+   * @template T @param {Order} order @param {(draft: Draft) => Promise<T>} use */
+  async #withDraft(order, use) {
+    const draft = this.#encoding ? null : this.#tryToDraft(order);
+    if (draft) return use(draft);
+    const copy = {...order, events: structuredClone(order.events)}; // the caller may change them while they wait
     const earlier = this.#encoding;
     let done = () => {};
     const turn = this.#encoding = new Promise((resolve) => { done = () => resolve(null); });
     try {
       await earlier;
-      if (!this.#tryToEncode(copy, atomic)) this.schema = await loadSchema(this.#servers);
-      return use(encodeEvents(this.schema, copy, atomic));
+      if (!this.#tryToDraft(copy)) this.schema = await loadSchema(this.#servers);
+      return use(draftOf(this.schema, copy));
     } finally {
       if (this.#encoding === turn) this.#encoding = null;
       done();
     }
   }
 
-  /** @param {Event | Event[]} events @param {boolean} atomic */
-  #tryToEncode(events, atomic) {
+  /** @param {Order} order */
+  #tryToDraft(order) {
     try {
-      return encodeEvents(this.schema, events, atomic);
+      return draftOf(this.schema, order);
     } catch {
       return null;
     }
@@ -118,7 +132,7 @@ class Ledger {
   /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {boolean} proof @param {unknown} options */
   async #entry(table, key, proof, options) {
     const {state} = /** @type {api.ReadOptions} */ (options && typeof options === 'object' ? known(options, proof ? [] : ['state']) : {});
-    return this.#servers.get(`/row/${encodeURIComponent(table)}`, {key: keyText(key), proof: String(proof), ...stateQuery(state)});
+    return this.#servers.ask(`/row/${encodeURIComponent(table)}`, {key: keyText(key), proof: String(proof), ...stateQuery(state)});
   }
 
   /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {api.ReadOptions} [options] */
@@ -148,7 +162,7 @@ class Ledger {
   /** @param {string} table @param {Record<string, string>} query @param {number} limit @param {string | null} after
    * @returns {Promise<api.Source & {rows: {key: string, row: Row}[], after: string | null}>} */
   async #page(table, query, limit, after) {
-    const page = await this.#servers.get(`/rows/${encodeURIComponent(table)}`, {...query, limit: String(limit), ...(after === null ? {} : {after})});
+    const page = await this.#servers.ask(`/rows/${encodeURIComponent(table)}`, {...query, limit: String(limit), ...(after === null ? {} : {after})});
     return {...sourceOf(page), rows: page.rows, after: page.more ? page.after ?? page.rows.at(-1).key : null};
   }
 
@@ -221,13 +235,13 @@ class Ledger {
   async* subscribe(options) {
     const {cursor, final = false, signal, table, ...selection} = known(options, [...SELECTION_OPTIONS, 'table', 'cursor', 'final', 'signal']);
     const query = {...selectionQuery(selection), final: String(final), ...(table === undefined ? {} : {table})};
-    yield* this.#streams.follow(cursor ?? (await this.#servers.get('/ledger')).cursor, query, signal);
+    yield* this.#streams.follow(cursor ?? (await this.#servers.ask('/ledger')).cursor, query, signal);
   }
 }
 
 /** @param {Servers} servers @returns {Promise<Schema>} */
 async function loadSchema(servers, anyAge = false) {
-  const schema = await servers.get('/schema', {}, {anyAge});
+  const schema = await servers.ask('/schema', {}, {anyAge});
   if (!Array.isArray(schema?.events)) throw refusal(null);
   servers.genesis = schema.genesis;
   return schema;

@@ -1,16 +1,19 @@
 // links.js: hands transactions to one server, and reports what it says about each, as the lines of POST /transactions.
 //
-// `post` returns the lines that the server knows at once.  Later ones go to the listener.  A link makes one attempt: after a failure its
-// owner closes it, and submits everything again through a new one.
+// One response stays open for the answers, and later requests join it.  Those may overlap: each names the one before it, and the server
+// judges them in that order, or skips them after a refusal.  So any number of calls needs only a few connections.
+//
+// A link makes one attempt: after a failure its owner closes it, and submits everything again through a new one.
 
 /** @import * as api from '../ledger.js' */
-/** @import {Body} from './posting.js' */
 /** @import {Servers} from './servers.js' */
+/** @import {Exchange, Reply} from './transport.js' */
 import {join} from './encoding.js';
 import {refusal} from './errors.js';
-import {post} from './posting.js';
-import {mayPass, nextTurn, readAnswer, readLines} from './servers.js';
+import {mayPass} from './servers.js';
+import {readAnswer, readLines, request} from './transport.js';
 
+const OVERLAP_MAX = 4; // with the open response and a stream, these are a browser's six connections
 const ANSWERS_SILENT_MS = 12000; // the response begins at once, and has a line every 5 seconds
 const SERVER_WAIT_MAX_S = 3600;
 const UNSETTLED = ['preconfirmed', 'included'];
@@ -23,6 +26,8 @@ const UNSETTLED = ['preconfirmed', 'included'];
  * @property {boolean} [waits] Another line will follow.
  * @property {number} [index]
  * @property {api.Preconfirmation} [preconfirmation] Not checked yet.
+ * @property {boolean} [repeated] The outcome is that of an earlier transaction with its reference.
+ * @property {string} [original] That transaction, beside its preconfirmation.
  * @property {number} [sequence]
  * @property {number} [bundle]
  * @property {number} [included_height]
@@ -30,6 +35,23 @@ const UNSETTLED = ['preconfirmed', 'included'];
  * @property {number} [event] */
 
 /** @typedef {{line: (line: Line) => void, failure: (failure: unknown) => void}} Listener */
+
+/** @typedef {object} Head
+ * @property {string} join
+ * @property {boolean} joined
+ * @property {boolean} [skipped] Only a server that takes overlapping requests has it.
+ * @property {string[]} [shared] The keys of the request that other clients use too.
+ * @property {number} judged
+ * @property {number} lines */
+
+/** A request, and then perhaps the open response.
+ * @typedef {object} Post
+ * @property {api.Transaction[]} transactions
+ * @property {Set<string>} ids Those whose last line has not come.  It can overtake the head.
+ * @property {Post | null} joins
+ * @property {Exchange} exchange
+ * @property {Head | null} head
+ * @property {(lines: Line[], shared: string[]) => void} onJudged */
 
 /** Turns the ledger's refusal of a whole request into lines.  Any other answer is a failure of the path, and says nothing about them.
  * @param {api.Transaction[]} transactions @param {number} status @param {any} answer Null unless it is the ledger's.  @returns {Line[]} */
@@ -39,119 +61,132 @@ function refuseAll(transactions, status, answer) {
   return transactions.map(({id}) => ({id, state: 'refused', code, message}));
 }
 
-/** One response stays open for the answers, and later requests join it.  So any number of calls needs two connections. */
 export class Link {
   #servers;
   #listener;
-  /** @type {Set<AbortController>} */
-  #connections = new Set();
-  /** @type {{token: string, connection: AbortController, ids: Set<string>} | null} With the IDs whose last line it owes. */
+  #route;
+  /** @type {Set<Post>} Those whose first lines have not come. */
+  #underWay = new Set();
+  /** @type {Post | null} */
   #open = null;
-  /** @type {Set<string>} The IDs of the request under way.  A last line can overtake its head. */
-  #posted = new Set();
+  #number = 0;
+  #isClosed = false;
 
   /** @param {Servers} servers @param {Listener} listener */
   constructor(servers, listener) {
     this.#servers = servers;
     this.#listener = listener;
     this.url = servers.url;
+    this.#route = `${this.url}/transactions?timeout=${Math.min(Math.ceil(servers.timeoutMs / 1000) + 1, SERVER_WAIT_MAX_S)}`;
+  }
+
+  get isIdle() {
+    return !this.#underWay.size;
+  }
+
+  /** Whether the server would judge another request after those under way. */
+  get mayOverlap() {
+    if (this.#underWay.size >= OVERLAP_MAX || this.#open?.head?.skipped === undefined) return false;
+    for (const {joins} of this.#underWay) if (joins !== this.#open) return false;
+    return true;
   }
 
   close() {
-    this.#open = null;
-    for (const connection of this.#connections) connection.abort();
+    this.#isClosed = true;
+    for (const post of [this.#open, ...this.#underWay]) post?.exchange.cut();
   }
 
-  /** @param {api.Transaction[]} transactions @param {boolean} preconfirm Whether to ask for preconfirmations too.  @returns {Promise<Line[]>} */
-  async post(transactions, preconfirm) {
-    const connection = new AbortController(), joined = this.#open;
-    const timer = setTimeout(() => connection.abort(), Math.min(this.#servers.attemptMs, ANSWERS_SILENT_MS));
-    const timeout = String(Math.min(Math.ceil(this.#servers.timeoutMs / 1000) + 1, SERVER_WAIT_MAX_S));
-    const query = new URLSearchParams({timeout, ...(preconfirm && {preconfirm: 'true'}), ...(joined && {join: joined.token})});
-    const body = join(transactions.map(({bytes}) => bytes));
-    this.#posted = new Set(transactions.map(({id}) => id));
-    this.#connections.add(connection);
+  /** @param {api.Transaction[]} transactions @param {boolean} preconfirm Whether to ask for preconfirmations too.
+   * @param {Post['onJudged']} onJudged Gets the lines that the server knows at once.  Later ones, and a failure, go to the listener. */
+  async post(transactions, preconfirm, onJudged) {
+    if (!this.isIdle && !this.mayOverlap) throw new Error('a request could have overtaken an earlier one');
+    const joins = this.#open;
+    let url = preconfirm ? `${this.#route}&preconfirm=true` : this.#route;
+    if (joins?.head) url += `&join=${encodeURIComponent(joins.head.join)}`;
+    if (joins?.head?.skipped !== undefined) url += `&number=${++this.#number}${this.isIdle ? '' : `&after=${this.#number - 1}`}`;
+    const exchange = request(url, join(transactions.map(({bytes}) => bytes)));
+    /** @type {Post} */
+    const post = {transactions, ids: new Set(transactions.map(({id}) => id)), joins, exchange, head: null, onJudged};
+    const timer = setTimeout(exchange.cut, Math.min(this.#servers.attemptMs, ANSWERS_SILENT_MS), 'no answer came in time');
+    this.#underWay.add(post);
     try {
-      const response = await post(`${this.url}/transactions?${query}`, body, connection.signal, preconfirm);
-      const answer = response.status === 200 ? null : await readAnswer(response);
-      const {genesis} = this.#servers.identify(this.url, response);
-      if (response.status !== 200 || !response.body) return refuseAll(transactions, response.status, genesis ? answer : null);
-      return await this.#readFirstLines(transactions, this.#lines(response.body, connection), connection, joined);
-    } finally {
+      const reply = await exchange.reply;
+      const answer = reply.status === 200 ? null : await readAnswer(reply);
       clearTimeout(timer);
-      if (this.#open?.connection !== connection) {
-        connection.abort();
-        this.#connections.delete(connection);
-      }
+      const {genesis} = this.#servers.identify(this.url, reply);
+      if (reply.status === 200) await this.#read(post, reply);
+      else this.#judged(post, refuseAll(transactions, reply.status, genesis ? answer : null));
+    } catch (failure) {
+      clearTimeout(timer);
+      exchange.cut();
+      if (this.#needs(post)) this.#listener.failure(failure);
     }
+  }
+
+  /** @param {Post} post */
+  #needs(post) {
+    return !this.#isClosed && (post === this.#open || this.#underWay.has(post));
   }
 
   /** A preconfirmation, or an outcome that a rollback could undo, counts only if the server has the current state.
-   * @param {Body} body @param {AbortController} connection @returns {AsyncGenerator<any, void>} */
-  async* #lines(body, connection) {
-    let isCurrent = false, hasEnded = false;
-    for await (const texts of readLines(body, () => connection.abort(), ANSWERS_SILENT_MS)) {
-      for (const text of texts) {
-        const line = JSON.parse(text);
-        if (line.type === 'head' || line.type === 'state') isCurrent = this.#servers.note({...line, url: this.url});
-        if (line.type === 'state' && line.stale) throw new Error(`its state may be out of date (${line.stale})`); // it may have been replaced
-        hasEnded ||= line.type === 'end';
-        if (line.type === 'head' || (!line.type && line.state)) yield isCurrent || !UNSETTLED.includes(line.state) ? line : {id: line.id, state: 'pending'};
-      }
-    }
-    if (!hasEnded) throw new Error('the response was cut off');
-  }
-
-  /** @param {api.Transaction[]} transactions @param {AsyncGenerator<any, void>} lines @param {AbortController} connection
-   * @param {{ids: Set<string>} | null} joined */
-  async #readFirstLines(transactions, lines, connection, joined) {
-    const {value: head} = await lines.next();
-    if (head?.type !== 'head') throw new Error(refusal(null).message);
+   * @param {Post} post @param {Reply} reply */
+  async #read(post, reply) {
     /** @type {Line[]} */
-    const first = transactions.slice(head.judged).map(({id}) => ({id, state: 'refused', code: 'SKIPPED'}));
-    for (let left = head.joined ? Infinity : head.lines; left > 0; left--) {
-      const {value: line} = await lines.next();
-      if (!line) break;
-      first.push({...line, id: line.id ?? transactions[line.index]?.id});
-    }
-    for (const {id, waits} of first) if (!waits) this.#posted.delete(id);
-    if (!head.joined) {
-      this.#closeOpen();
-      this.#open = {token: head.join, connection, ids: this.#posted};
-      this.#listen(lines, this.#open);
-    } else if (joined && joined === this.#open) {
-      for (const id of this.#posted) joined.ids.add(id);
-    } else {
-      for (const id of this.#posted) first.push({id, state: 'lost'});
-    }
-    return first;
-  }
-
-  /** Another server may have the same URL now, and know nothing of the earlier transactions. */
-  #closeOpen() {
-    const open = this.#open;
-    if (!open) return;
-    this.#open = null;
-    open.connection.abort();
-    this.#connections.delete(open.connection);
-    for (const id of open.ids) this.#listener.line({id, state: 'lost'});
-  }
-
-  /** @param {AsyncGenerator<any, void>} lines @param {{ids: Set<string>}} open */
-  async #listen(lines, open) {
-    await nextTurn(); // the caller of `post` gets its lines first
-    try {
-      for await (const line of lines) {
-        if (this.#open !== open) return;
-        if (!line.waits) {
-          open.ids.delete(line.id);
-          this.#posted.delete(line.id);
+    const first = [];
+    let isCurrent = false;
+    for await (const texts of readLines(reply, post.exchange.cut, ANSWERS_SILENT_MS)) {
+      for (const text of texts) {
+        if (!this.#needs(post)) return post.exchange.cut();
+        const line = JSON.parse(text), {type} = line;
+        if (!post.head && type !== 'head') throw new Error(refusal(null).message);
+        if (type === 'head' || type === 'state') isCurrent = this.#servers.note(Object.assign(line, {url: this.url}));
+        if (type === 'state' && line.stale) throw new Error(`its state may be out of date (${line.stale})`); // it may have been replaced
+        const head = post.head ??= /** @type {Head} */ (line);
+        if (!type && line.state) {
+          const believed = isCurrent || !UNSETTLED.includes(line.state) ? line : {id: line.id, state: 'pending'};
+          if (post === this.#open) this.#report(believed);
+          else first.push(believed);
         }
-        this.#listener.line(line);
+        if (post !== this.#open && (type === 'end' || (!head.joined && first.length >= head.lines))) this.#settle(post, head, first);
+        if (type === 'end') return post === this.#open ? this.#replaceOpen(null) : undefined;
       }
-      if (this.#open === open) this.#closeOpen();
-    } catch (failure) {
-      if (this.#open === open) this.#listener.failure(failure);
     }
+    throw new Error('the response was cut off');
+  }
+
+  /** @param {Post} post @param {Head} head @param {Line[]} first */
+  #settle(post, head, first) {
+    const {transactions, ids, joins} = post;
+    for (const line of first) line.id ??= transactions[Number(line.index)]?.id;
+    for (const {id} of transactions.slice(head.judged)) first.push({id, state: 'refused', code: 'SKIPPED'});
+    for (const {id, waits} of first) if (!waits) ids.delete(id);
+    if (!head.joined) this.#replaceOpen(post);
+    else if (joins && joins === this.#open) for (const id of ids) joins.ids.add(id);
+    else for (const id of ids) first.push({id, state: 'lost'});
+    this.#judged(post, first);
+  }
+
+  /** @param {Post} post @param {Line[]} first */
+  #judged(post, first) {
+    this.#underWay.delete(post);
+    post.joins = null; // or each open response would keep all earlier ones in memory
+    if (!this.#isClosed) post.onJudged(first, post.head?.shared ?? []);
+  }
+
+  /** @param {Line} line */
+  #report(line) {
+    if (!line.waits) {
+      this.#open?.ids.delete(line.id);
+      for (const {ids} of this.#underWay) ids.delete(line.id);
+    }
+    this.#listener.line(line);
+  }
+
+  /** Another server may have the same URL now, and know nothing of the earlier transactions.  @param {Post | null} post */
+  #replaceOpen(post) {
+    const old = this.#open;
+    this.#open = post;
+    if (post) old?.exchange.cut();
+    for (const id of old?.ids ?? []) this.#listener.line({id, state: 'lost'});
   }
 }

@@ -1,33 +1,38 @@
 // outbox.js: carries the calls of `send` and `submit` to their answers.
 //
-// A call is in one of two places: in the queue, or in flight at the server of the current link.  One loop takes calls from the queue
-// into one request at a time, so each key's transactions reach the pool in order.  When a server fails, everything in flight returns to
-// the queue, and goes to the next server in the order of its nonces.  That matters because a nonce 64 below the highest is dead.
+// A call is in one of two places: in the queue, or in flight at the server of the current link.  One loop takes calls from the queue,
+// signs them and posts them, so each key's transactions reach the pool in order.  Requests overlap until a call comes back to the queue.
+// Then those under way must end first, and the queue is sorted.  When a server fails, everything in flight comes back, and goes to the
+// next server in the order of its nonces.  That matters because a nonce 64 below the highest is dead.
 //
-// Events count once, because of one rule: a call is in doubt once its bytes have left, unless the sequencer answers that very request with
-// a refusal.  It is then signed again only after a server has said "never".  A standby's refusal is not enough, because a proxy may have
-// tried the sequencer first.  A stored transaction is always in doubt, and has no key to sign with.
+// Events count once, because of one rule: a call is in doubt once its bytes have left, whatever a server answers, since a proxy may have
+// passed them on twice.  It is then signed again only after a server has said "never", or if it has a reference, which the log counts
+// once.  A stored transaction is always in doubt, and has no key to sign with.
 //
 // A preconfirmation answers the caller, but does not end the call.  That goes on like a stored transaction until it is on Celestia.  So if
 // the promise is not kept, the same bytes are submitted again, before the key's later ones, and the events are never signed again.
 
 /** @import * as api from '../ledger.js' */
-/** @import {Author, Authors} from './authors.js' */
+/** @import {Author, Authors, Draft} from './authors.js' */
 /** @import {Line} from './links.js' */
 /** @import {Preconfirmations} from './preconfirmations.js' */
 /** @import {Servers} from './servers.js' */
 import {PROMISED_LIFETIME_MS} from './authors.js';
 import {LedgerError} from './errors.js';
 import {Link} from './links.js';
+import {REFERENCE_FRAME_BYTES} from './references.js';
 import {describe, nextTurn, pauseMs} from './servers.js';
 
 const REQUEST_CALLS_MAX = 1024;
 const REQUEST_BYTES_MAX = 512 << 10;
-const REQUEST_EVERY_MS = 20; // a request costs as much CPU time as twenty signatures; a call that wants a preconfirmation does not wait for that
+const REQUEST_EVERY_MS = 20; // a request costs the servers a sync; a call that wants a preconfirmation does not wait for that
 const NONCE_REQUESTS_MAX = 32;
-const QUICK_CONFLICTS_MAX = 16;
+const QUICK_SIGNATURES_MAX = 4; // of one call; further ones follow pauses
+const CROWDED_PAUSE_MS = 1000;
 const SWEEP_MS = 100;
-const SIGNED_OVERHEAD = 120;
+const SIGNED_OVERHEAD = 120 + REFERENCE_FRAME_BYTES;
+const ANSWERS = ['preconfirmed', 'included', 'final', 'never', 'lost'];
+const REFUSALS = ['refused', 'never', 'unknown'];
 const CONFLICTS = ['NONCE_USED', 'NONCE_TAKEN', 'EXPIRED'];
 const SHORTAGES = ['POOL_FULL', 'AUTHOR_FULL', 'NONCE_FAR'];
 const SERVER_TROUBLES = ['NO_AUTHORITY', 'HALTED', 'UNAVAILABLE'];
@@ -46,11 +51,14 @@ const SERVER_TROUBLES = ['NO_AUTHORITY', 'HALTED', 'UNAVAILABLE'];
 /** @typedef {object} Call
  * @property {number} order
  * @property {Lane} lane
- * @property {{key: api.Key, frames: Uint8Array[]} | null} unsigned Only `send` has it, until it is preconfirmed.
+ * @property {Draft | null} draft Only `send` has it, until it is preconfirmed.
  * @property {api.Transaction | null} transaction
  * @property {number} nonce
+ * @property {number} signatures How many it has had.
  * @property {number} generation Its author's, when it was signed.
+ * @property {boolean} isSpent Its bytes are of no more use.
  * @property {boolean} inDoubt
+ * @property {boolean} mayBeAccepted It is stored, or an attempt has ended without the ledger's refusal.
  * @property {boolean} wasAccepted
  * @property {number} since When its timeout began.
  * @property {number} unknowns How often a server could not tell its outcome.
@@ -60,31 +68,31 @@ const SERVER_TROUBLES = ['NO_AUTHORITY', 'HALTED', 'UNAVAILABLE'];
  * @property {Promise<void> | null} checking Of a preconfirmation.  If that came first, it is the early answer.
  * @property {boolean} wasAnsweredEarly Its callers have the transaction, and will not learn of a refusal. */
 
-/** @typedef {{promise: Promise<api.Sent>, resolve: (sent: api.Sent) => void, reject: (failure: unknown) => void}} Deferred */
-
-function deferred() {
-  const parts = /** @type {Deferred} */ ({});
-  parts.promise = new Promise((resolve, reject) => {
-    parts.resolve = resolve;
-    parts.reject = reject;
-  });
-  return parts;
-}
+/** @typedef {PromiseWithResolvers<api.Sent>} Deferred */
 
 /** @param {Call} call */
 const wantsPreconfirmation = ({early, wasAnsweredEarly}) => early !== null && !wasAnsweredEarly;
 
 /** @param {Call} call */
-const needsSignature = ({transaction, inDoubt, generation, lane}) => !transaction || (!inDoubt && generation !== lane.author.generation);
+const hasReference = ({draft}) => draft?.reference !== undefined;
 
 /** @param {Call} call */
-function doubt(call) {
-  call.inDoubt = true;
+const maySign = (call) => call.draft !== null && (!call.inDoubt || hasReference(call));
+
+/** @param {Call} call */
+const needsSignature = (call) => call.isSpent || (call.generation !== call.lane.author.generation && !call.wasAccepted && maySign(call));
+
+/** Its nonce must not be handed out again.  @param {Call} call */
+function assumeAccepted(call) {
+  call.mayBeAccepted = true;
   call.lane.author.keep(call.nonce);
 }
 
 /** @param {Call} call */
-const sizeOf = ({transaction, unsigned}) => transaction?.bytes.length ?? (unsigned?.frames ?? []).reduce((sum, {length}) => sum + length, SIGNED_OVERHEAD);
+const sizeOf = ({transaction, draft}) => transaction?.bytes.length ?? (draft?.frames ?? []).reduce((sum, {length}) => sum + length, SIGNED_OVERHEAD);
+
+/** The server is well, and has the transaction, but cannot keep another waiting.  @param {Line} line */
+const isCrowded = ({state, code}) => state === 'pending' && code === 'TOO_MANY_WAITING';
 
 /** Waiting does not help against it within a call's timeout.  @param {Line} line */
 const isDailyCost = ({message}) => message?.includes('--daily-cost') ?? false;
@@ -95,10 +103,7 @@ const troubleOf = ({message = 'it cannot report an outcome now'}) => new Error(m
 /** In the order of the calls, except that each key's signed transactions come first among its own, by nonce.  @param {Call[]} calls */
 function inSendingOrder(calls) {
   const rank = (/** @type {Call} */ call) => (needsSignature(call) ? Number.MAX_VALUE : call.nonce);
-  /** @type {Map<Lane, Call[]>} */
-  const lanes = new Map(calls.map(({lane}) => [lane, []]));
-  calls.sort((a, b) => a.order - b.order);
-  for (const call of calls) lanes.get(call.lane)?.push(call);
+  const lanes = Map.groupBy(calls.sort((a, b) => a.order - b.order), ({lane}) => lane);
   for (const own of lanes.values()) own.sort((a, b) => rank(a) - rank(b)).reverse();
   return calls.flatMap(({lane}) => lanes.get(lane)?.pop() ?? []);
 }
@@ -114,7 +119,7 @@ export class Outbox {
   #isSorted = true;
   /** @type {Map<string, Call>} By ID. */
   #inFlight = new Map();
-  /** @type {Set<Call>} Those of the request that is being made. */
+  /** @type {Set<Call>} Those that are being signed, or whose request is under way. */
   #posting = new Set();
   /** @type {Map<string, Call>} Stored and preconfirmed transactions by ID.  Further calls of `submit` share their answers. */
   #submitted = new Map();
@@ -143,9 +148,9 @@ export class Outbox {
     this.#preconfirmations = preconfirmations;
   }
 
-  /** @param {Author} author @param {api.Key} key @param {Uint8Array[]} frames @param {boolean} early */
-  send(author, key, frames, early) {
-    return this.#answerOf(this.#add(this.#laneOf(author), {key, frames}, null, 0), early);
+  /** @param {Author} author @param {Draft} draft @param {boolean} early */
+  send(author, draft, early) {
+    return this.#answerOf(this.#add(this.#laneOf(author), draft, null, 0), early);
   }
 
   /** @param {Author} author @param {api.Transaction} transaction @param {number} nonce @param {boolean} early */
@@ -172,7 +177,7 @@ export class Outbox {
   #answerOf(call, early) {
     if (!early) return call.answer.promise;
     if (!call.early) {
-      call.early = deferred();
+      call.early = Promise.withResolvers();
       call.answer.promise.finally(() => call.checking).then(call.early.resolve, call.early.reject);
       this.#preconfirmations.expect();
       this.#hurry();
@@ -188,11 +193,14 @@ export class Outbox {
     return lane;
   }
 
-  /** @param {Lane} lane @param {Call['unsigned']} unsigned @param {Call['transaction']} transaction @param {number} nonce @returns {Call} */
-  #add(lane, unsigned, transaction, nonce) {
+  /** @param {Lane} lane @param {Draft | null} draft @param {Call['transaction']} transaction @param {number} nonce */
+  #add(lane, draft, transaction, nonce) {
+    const isStored = !draft;
+    /** @type {Call} */
     const call = {
-      order: this.#nextOrder++, lane, unsigned, transaction, nonce, generation: 0, inDoubt: !unsigned, wasAccepted: false,
-      since: performance.now(), unknowns: 0, lastLine: null, answer: deferred(), early: null, checking: null, wasAnsweredEarly: false,
+      order: this.#nextOrder++, lane, draft, transaction, nonce, signatures: 0, generation: 0, isSpent: !isStored, inDoubt: isStored,
+      mayBeAccepted: isStored, wasAccepted: false, since: performance.now(), unknowns: 0, lastLine: null, answer: Promise.withResolvers(),
+      early: null, checking: null, wasAnsweredEarly: false,
     };
     lane.calls++;
     this.#calls.add(call);
@@ -204,8 +212,12 @@ export class Outbox {
 
   // ---- requests ----
 
+  get #mayPost() {
+    return !this.#link || this.#link.isIdle || (this.#isSorted && this.#link.mayOverlap);
+  }
+
   #start() {
-    if (this.#isRunning || !this.#queue.length) return;
+    if (this.#isRunning || !this.#queue.length || !this.#mayPost) return;
     this.#isRunning = true;
     this.#run();
   }
@@ -228,19 +240,17 @@ export class Outbox {
     }
   }
 
-  /** The sweeper starts it again for lanes that rest. */
+  /** The end of a request starts it again, and so does the sweeper for lanes that rest. */
   async #run() {
-    for (;;) {
+    while (this.#queue.length && this.#mayPost) {
       await this.#pause();
+      if (!this.#mayPost) break;
       this.#gatherUntil = performance.now() + REQUEST_EVERY_MS;
       const calls = this.#take();
       this.#isHurried &&= this.#queue.some(wantsPreconfirmation);
       if (!calls.length) break;
-      this.#posting = new Set(calls);
-      await this.#post(calls);
-      for (const call of this.#posting) this.#requeue(call); // those that were not sent
-      this.#posting.clear();
-      if (!this.#queue.length) break;
+      for (const call of calls) this.#posting.add(call);
+      if (!await this.#post(calls)) for (const call of calls) if (this.#posting.has(call)) this.#requeue(call);
     }
     this.#isRunning = false;
   }
@@ -263,7 +273,7 @@ export class Outbox {
         continue;
       }
       bytes += sizeOf(call);
-      if (needsSignature(call) && !room.has(lane) && lane.author.askedAt === -Infinity) nonceRequests++;
+      if (needsSignature(call) && !room.has(lane) && !lane.author.countsAlone) nonceRequests++;
       if (taken.length && (bytes > REQUEST_BYTES_MAX || nonceRequests > NONCE_REQUESTS_MAX)) break;
       room.set(lane, left - 1);
       taken.push(call);
@@ -272,47 +282,56 @@ export class Outbox {
     return taken;
   }
 
-  /** @param {Call[]} calls */
-  async #post(calls) {
-    const since = Math.min(...calls.map((call) => this.#startOf(call)));
+  /** False: they were not sent.  @param {Call[]} taken */
+  async #post(taken) {
+    const since = Math.min(...taken.map((call) => this.#startOf(call)));
     const earlierLink = this.#link;
     try {
       if (!this.#link) await this.#servers.findSequencer(since);
-      await this.#sign(calls, since);
     } catch (failure) {
-      return this.#handleSilence(calls, /** @type {LedgerError} */ (failure));
+      this.#handleSilence(taken, failure);
+      return false;
     }
-    if (earlierLink !== this.#link || !this.#isSorted) return; // older transactions have come back, and must go first
+    const lanes = Map.groupBy(taken.filter(needsSignature), ({lane}) => lane);
+    const areSigned = await Promise.all(Array.from(lanes, ([{author}, own]) => this.#sign(author, own, since)));
+    const calls = taken.filter((call) => this.#calls.has(call));
+    // Older transactions may have come back, and must go first.
+    if (areSigned.includes(false) || !calls.length || earlierLink !== this.#link || !this.#isSorted || !this.#mayPost) return false;
+    const transactions = calls.map((call) => {
+      const transaction = /** @type {api.Transaction} */ (call.transaction);
+      call.inDoubt = true;
+      this.#inFlight.set(transaction.id, call);
+      return transaction;
+    });
     const link = this.#link ??= this.#openLink();
-    const signed = calls.filter((call) => this.#calls.has(call));
-    if (!signed.length) return;
-    const transactions = signed.flatMap(({transaction}) => transaction ?? []);
-    signed.forEach((call, i) => this.#inFlight.set(transactions[i].id, call));
-    try {
-      const lines = await link.post(transactions, signed.some(wantsPreconfirmation));
-      if (link === this.#link) this.#handleFirstLines(signed, lines);
-    } catch (failure) {
-      this.#leave(link, failure);
-    }
+    link.post(transactions, calls.some(wantsPreconfirmation), (lines, shared) => this.#handleFirstLines(link, calls, lines, shared));
+    return true;
   }
 
-  /** @param {Call[]} calls @param {number} since */
-  async #sign(calls, since) {
-    const unsigned = calls.filter(needsSignature);
-    const authors = [...new Set(unsigned.map(({lane}) => lane.author))];
-    await Promise.all(authors.filter(({askedAt}) => askedAt === -Infinity).map((author) => this.#authors.ask(author, since)));
-    await Promise.all(unsigned.map(async (call) => {
-      const {author} = call.lane;
-      if (call.inDoubt || !call.unsigned) throw new Error('a transaction that may have been accepted was about to be signed again');
-      const lifetimeMs = Math.max(this.#servers.timeoutMs, call.early ? PROMISED_LIFETIME_MS : 0);
-      const sealed = this.#authors.sign(author, call.unsigned.key, call.unsigned.frames, lifetimeMs);
-      call.nonce = author.nonce;
-      call.generation = author.generation;
-      call.transaction = await sealed.catch((failure) => {
-        this.#end(call).reject(failure);
-        return null;
-      });
+  /** False: no server has handed out nonces.  @param {Author} author @param {Call[]} calls @param {number} since */
+  async #sign(author, calls, since) {
+    if (!calls.every(maySign)) throw new Error('a transaction that may have been accepted was about to be signed again');
+    const drafts = calls.map(({draft}) => /** @type {Draft} */ (draft)), {generation} = author;
+    for (const call of calls) call.isSpent = true; // so a late promise for the old bytes is ignored
+    let first;
+    try {
+      first = await this.#authors.draw(author, drafts[0].key, {count: calls.length, isStored: false, since});
+    } catch (failure) {
+      return this.#handleSilence(calls, failure);
+    }
+    await Promise.all(calls.map(async (call, i) => {
+      const validUntil = this.#authors.expiry(Math.max(this.#servers.timeoutMs, call.early ? PROMISED_LIFETIME_MS : 0));
+      try {
+        call.transaction = await this.#authors.sign(author, drafts[i], first + i, validUntil);
+      } catch (failure) {
+        return this.#fail(call, failure);
+      }
+      call.nonce = first + i;
+      call.generation = generation;
+      call.isSpent = call.mayBeAccepted = false;
+      call.signatures++;
     }));
+    return true;
   }
 
   #openLink() {
@@ -321,7 +340,7 @@ export class Outbox {
       line: (line) => {
         const call = link === this.#link && this.#inFlight.get(line.id);
         if (!call) return;
-        doubt(call);
+        assumeAccepted(call);
         if (this.#isServerTrouble(call, line)) this.#leave(link, troubleOf(line));
         else this.#handleLine(call, line);
       },
@@ -330,12 +349,15 @@ export class Outbox {
     return link;
   }
 
-  /** No server has answered a question that comes before a submission.  @param {Call[]} calls @param {LedgerError} failure */
+  /** A question that comes before a submission has failed.  True: that has ended the calls.  @param {Call[]} calls @param {any} failure */
   #handleSilence(calls, failure) {
+    if (!(failure instanceof LedgerError && failure.code === 'UNAVAILABLE')) {
+      for (const call of calls) this.#fail(call, failure);
+      return true;
+    }
     this.#trouble?.reasons.clear(); // its message has the reason of each URL
     this.#noteTrouble('', failure.message.replace(/^UNAVAILABLE: /, ''));
-    if (failure.code === 'UNAVAILABLE') return; // each call has its own timeout
-    for (const call of calls) this.#end(call).reject(call.inDoubt ? this.#unknown(call, failure.message) : failure);
+    return false; // each call has its own timeout
   }
 
   /** @param {string} url @param {string} reason */
@@ -353,9 +375,12 @@ export class Outbox {
     link.close();
     this.#servers.leave(link.url);
     this.#noteTrouble(link.url, describe(link.url, failure));
-    for (const lane of this.#lanes.values()) lane.refusal = null;
+    for (const lane of this.#lanes.values()) {
+      lane.refusal = null;
+      lane.author.askAgain();
+    }
     for (const call of this.#inFlight.values()) {
-      doubt(call);
+      assumeAccepted(call);
       this.#requeue(call);
     }
   }
@@ -378,54 +403,50 @@ export class Outbox {
 
   // ---- answers ----
 
-  /** @param {Call[]} calls @param {Line[]} lines */
-  #handleFirstLines(calls, lines) {
-    const link = this.#link, now = performance.now();
-    /** @type {Map<string, Line[]>} */
-    const linesById = new Map(lines.map(({id}) => [id, []]));
-    for (const line of lines) linesById.get(line.id)?.push(line);
-    const conflicts = new Map(calls.map(({lane}) => [lane, lane.author.conflicts]));
-    /** @type {Set<Lane>} */
-    const refused = new Set();
+  /** @param {Link} link @param {Call[]} calls @param {Line[]} lines @param {string[]} shared */
+  #handleFirstLines(link, calls, lines, shared) {
+    const now = performance.now(), linesById = Map.groupBy(lines, ({id}) => id);
+    /** @type {Map<Lane, boolean>} Whether all of its calls were taken. */
+    const lanes = new Map(calls.map(({lane}) => [lane, true]));
     /** @type {Line | undefined} */
     let trouble;
     for (const call of calls.filter((each) => this.#posting.delete(each))) {
       const own = linesById.get(call.transaction?.id ?? '') ?? [];
-      if (own.length && ['refused', 'never', 'unknown'].includes(own[0].state)) refused.add(call.lane);
+      if (own.length && REFUSALS.includes(own[0].state)) lanes.set(call.lane, false);
       else this.#noteAcceptance(call, now);
       for (const line of own) {
         if (!this.#inFlight.has(line.id)) break;
         if (this.#isServerTrouble(call, line)) {
           trouble = line;
-          doubt(call);
+          assumeAccepted(call);
           this.#requeue(call);
         } else {
           this.#handleLine(call, line);
         }
       }
     }
-    for (const [lane, before] of conflicts) {
-      if (lane.author.conflicts > before) continue; // against another process, a full request is the quickest way
-      lane.window = refused.has(lane) ? Math.ceil(lane.window / 2) : Math.min(2 * lane.window, REQUEST_CALLS_MAX);
-      if (refused.has(lane)) continue;
-      lane.refusedSince = lane.refusal = null;
-      lane.author.conflicts = 0;
+    for (const [lane, areTaken] of lanes) {
+      lane.window = areTaken ? Math.min(2 * lane.window, REQUEST_CALLS_MAX) : Math.ceil(lane.window / 2);
+      if (areTaken) lane.refusedSince = lane.refusal = null;
+      if (areTaken || shared.includes(lane.author.publicKey)) lane.author.hear(shared.includes(lane.author.publicKey));
     }
-    if (trouble && link) this.#leave(link, troubleOf(trouble));
+    if (trouble) this.#leave(link, troubleOf(trouble));
+    this.#start();
   }
 
   /** @param {Call} call @param {number} now */
   #noteAcceptance(call, now) {
-    doubt(call);
+    assumeAccepted(call);
     if (call.wasAccepted) return;
     call.wasAccepted = true;
     call.since = call.lane.acceptedAt = now;
   }
 
   /** Whether the line says more about the server than about the transaction.  @param {Call} call @param {Line} line */
-  #isServerTrouble(call, {state, code = ''}) {
-    if (state === 'unknown') return call.inDoubt && call.unknowns++ < this.#servers.urls.length - 1;
-    return state === 'refused' ? SERVER_TROUBLES.includes(code) : !['preconfirmed', 'included', 'final', 'never', 'lost'].includes(state);
+  #isServerTrouble(call, line) {
+    const {state, code = ''} = line;
+    if (state === 'unknown') return !hasReference(call) && call.unknowns++ < this.#servers.urls.length - 1;
+    return state === 'refused' ? SERVER_TROUBLES.includes(code) : !ANSWERS.includes(state) && !isCrowded(line);
   }
 
   /** @param {Call} call @param {Line} line */
@@ -434,23 +455,34 @@ export class Outbox {
     if (state === 'preconfirmed') {
       call.checking = this.#handlePreconfirmation(call, line);
     } else if (state === 'included' || state === 'final') {
-      this.#trouble = null;
-      call.lastLine = line;
-      if (line.rejected_events === 0) this.#end(call).resolve({id, sequence: Number(line.sequence), state: 'included'});
-      else this.#end(call).reject(new LedgerError(code, message, {id, event: line.event, outcome: 'rejected', state: 'included'}));
-    } else if (state === 'lost') {
+      this.#handleOutcome(call, line);
+    } else if (state === 'lost' || state === 'pending') {
+      if (isCrowded(line)) call.lane.restsUntil = performance.now() + CROWDED_PAUSE_MS;
       this.#requeue(call);
     } else if (state === 'refused') {
       this.#handleRefusal(call, line);
-    } else if (state === 'unknown' && call.inDoubt) {
+    } else if (state === 'unknown' && !hasReference(call)) {
       this.#end(call).reject(this.#unknown(call, message));
-    } else if (call.unsigned) {
+    } else if (call.draft) {
+      if (!hasReference(call)) call.inDoubt = false; // with one, an earlier signature may still count
       this.#signAgain(call, line);
     } else {
-      call.lane.author.countAgain();
+      call.lane.author.askAgain();
       call.lastLine = line;
       this.#end(call).reject(new LedgerError('NEVER', `transaction ${id} has had no effect, and never can (${code}: ${message})`, {id, outcome: 'never'}));
     }
+  }
+
+  /** @param {Call} call @param {Line} line */
+  #handleOutcome(call, line) {
+    const {id, code = 'MALFORMED', message = '', event} = line;
+    /** @type {api.Sent} */
+    const sent = {id, sequence: Number(line.sequence), state: 'included'};
+    if (line.repeated) sent.repeated = true;
+    this.#trouble = null;
+    call.lastLine = line;
+    if (line.rejected_events === 0) this.#end(call).resolve(sent);
+    else this.#end(call).reject(new LedgerError(code, message, {...sent, event, outcome: 'rejected'}));
   }
 
   /** The call may end, or be signed again, while its preconfirmation is checked.  @param {Call} call @param {Line} line */
@@ -461,9 +493,9 @@ export class Outbox {
       if (failure.code !== 'BAD_PRECONFIRMATION') return null; // it could not be checked
       return new LedgerError(failure.code, failure.message.replace(/^\w+: /, ''), {id: transaction.id, outcome: 'unknown', transaction});
     });
-    if (!answer || call.transaction !== transaction) return;
+    if (!answer || call.transaction !== transaction || call.isSpent) return;
     call.wasAnsweredEarly = true;
-    call.unsigned = null; // the caller gets these bytes
+    call.draft = null; // the caller gets these bytes
     if (this.#calls.has(call)) this.#submitted.set(transaction.id, call);
     if (answer.preconfirmation) this.#servers.notePromise(answer.preconfirmation);
     if (answer instanceof LedgerError) early.reject(answer);
@@ -472,34 +504,37 @@ export class Outbox {
 
   /** @param {Call} call @param {Line} line */
   #handleRefusal(call, line) {
-    const {lane} = call, {code = 'MALFORMED'} = line;
+    const {lane} = call, {author} = lane, {id, code = 'MALFORMED', message = ''} = line;
     if (code === 'SKIPPED') return this.#requeue(call);
-    lane.refusal = line;
-    if (!call.inDoubt && CONFLICTS.includes(code)) return this.#signAgain(call, line);
-    if (line.waits) return;
-    if (code === 'NONCE_FAR' && ![...this.#inFlight.values()].some((other) => other.lane === lane && other.nonce < call.nonce)) {
-      lane.author.kept = 0; // it has counted transactions that were never accepted
-      lane.author.countAgain();
+    if (code === 'REFERENCE_USED') {
+      call.lastLine = line;
+      return this.#end(call).reject(new LedgerError(code, message, {id, outcome: 'refused'}));
     }
-    const mayPass = call.inDoubt ? code !== 'MALFORMED' : SHORTAGES.includes(code) && !isDailyCost(line);
-    if (!(call.unsigned || call.wasAnsweredEarly) || !mayPass) return this.#end(call).reject(this.#refused(call, line));
+    lane.refusal = line;
+    // Without an earlier one on its way, the client has counted transactions that were never accepted.
+    const isAstray = code === 'NONCE_FAR' && ![...this.#inFlight.values()].some((other) => other.lane === lane && other.nonce < call.nonce);
+    if (isAstray) author.nonce = author.kept = 0;
+    if (isAstray || CONFLICTS.includes(code)) {
+      author.askAgain();
+      if (maySign(call) && !call.wasAccepted) return this.#signAgain(call, line); // an accepted one is probably in a batch already
+    }
+    if (line.waits) return;
+    const mayPass = call.mayBeAccepted ? code !== 'MALFORMED' : SHORTAGES.includes(code) && !isDailyCost(line);
+    if (!(call.draft || call.wasAnsweredEarly) || !mayPass) return this.#end(call).reject(this.#refused(call, line));
     this.#rest(lane);
     this.#requeue(call);
   }
 
-  /** Its bytes can have no effect.  Later calls that were not accepted get new nonces too, and so stay behind it.
-   * @param {Call} call @param {Line} line */
+  /** Later calls that may be signed again get new nonces too, and so stay behind it.  @param {Call} call @param {Line} line */
   #signAgain(call, line) {
     const {lane} = call, {author} = lane;
     lane.refusal = line;
-    if (call.generation === author.generation) {
-      author.keep(call.nonce);
-      author.countAgain();
-      if (++author.conflicts > QUICK_CONFLICTS_MAX) this.#rest(lane);
-    }
+    author.askAgain();
+    if (call.generation === author.generation) author.generation++;
+    if (call.signatures >= QUICK_SIGNATURES_MAX) this.#rest(lane);
+    if (line.code !== 'NONCE_FAR') author.keep(call.nonce);
+    call.isSpent = true;
     this.#requeue(call);
-    call.transaction = null;
-    call.inDoubt = false;
   }
 
   /** @param {Lane} lane */
@@ -515,19 +550,25 @@ export class Outbox {
   #end(call) {
     this.#land(call);
     if (!this.#calls.delete(call)) return call.answer;
-    if (!call.unsigned && call.transaction) this.#submitted.delete(call.transaction.id);
-    if (--call.lane.calls === 0) this.#lanes.delete(call.lane.author);
+    if (!call.draft && call.transaction) this.#submitted.delete(call.transaction.id);
+    if (--call.lane.calls === 0 && this.#lanes.delete(call.lane.author)) call.lane.author.rest();
     return call.answer;
   }
 
+  /** @param {Call} call @param {any} failure Not the ledger's answer to its transaction. */
+  #fail(call, failure) {
+    this.#end(call).reject(call.inDoubt ? this.#unknown(call, failure?.message) : failure);
+  }
+
   /** @param {Call} call @param {Line} line */
-  #refused({transaction}, {code = 'MALFORMED', message = ''}) {
-    return new LedgerError(code, message, {outcome: 'refused', ...(transaction && {id: transaction.id, transaction})});
+  #refused({transaction, inDoubt}, {code = 'MALFORMED', message = ''}) {
+    return new LedgerError(code, message, {outcome: 'refused', ...(inDoubt && transaction && {id: transaction.id, transaction})});
   }
 
   /** @param {Call} call @param {string} reason */
-  #unknown({transaction}, reason) {
-    const message = `transaction ${transaction?.id} may be in the log, or get there later (${reason}); submit it again to learn its outcome`;
+  #unknown(call, reason) {
+    const {transaction} = call, advice = hasReference(call) ? 'repeat the call with the same reference' : 'submit it again';
+    const message = `transaction ${transaction?.id} may be in the log, or get there later (${reason}); ${advice} to learn its outcome`;
     return new LedgerError('OUTCOME_UNKNOWN', message, {id: transaction?.id, outcome: 'unknown', transaction: transaction ?? undefined});
   }
 
@@ -542,7 +583,8 @@ export class Outbox {
     const {refusal} = call.lane;
     const reason = [...(this.#trouble?.reasons.values() ?? [])].join('; ');
     const refusalText = refusal && `${refusal.code}: ${refusal.message}`;
-    if (call.inDoubt) this.#end(call).reject(this.#unknown(call, refusalText || reason || 'no outcome came in time'));
+    const isOnlyRefused = refusal && !call.mayBeAccepted && !refusal.waits && call.signatures <= 1;
+    if (call.inDoubt && !isOnlyRefused) this.#end(call).reject(this.#unknown(call, refusalText || reason || 'no outcome came in time'));
     else if (refusal) this.#end(call).reject(this.#refused(call, refusal));
     else this.#end(call).reject(new LedgerError('UNAVAILABLE', reason || 'it was not submitted in time'));
     return true;

@@ -8,8 +8,9 @@
 /** @import {Servers} from './servers.js' */
 import {fromHex, integer, toHex} from './encoding.js';
 import {LedgerError} from './errors.js';
+import {repeats} from './references.js';
 import {pauseMs, sleep} from './servers.js';
-import {eventCount, taggedHash, verifies} from './signing.js';
+import {eventCount, taggedHash, unseal, verifies} from './signing.js';
 
 const PRECONFIRMATION_VERSION = 1;
 const SEQUENCER_TRUSTED_MS = 10000; // then the servers are asked again, so that a replaced key is not believed for long
@@ -83,13 +84,22 @@ export class Preconfirmations {
   async answerOf(line, transaction) {
     if (Number(line.preconfirmation?.version) > PRECONFIRMATION_VERSION) return null;
     const {id} = transaction, preconfirmation = await this.#verified(line.preconfirmation), {sequence, outcomes} = preconfirmation;
-    if (preconfirmation.transaction.toLowerCase() !== id) throw badPreconfirmation(`is for the transaction ${preconfirmation.transaction}`);
+    const promisedId = line.repeated ? await this.#originalId(line, transaction) : id;
+    if (preconfirmation.transaction.toLowerCase() !== promisedId) throw badPreconfirmation(`is for the transaction ${preconfirmation.transaction}`);
     if (outcomes.length !== eventCount(transaction)) throw badPreconfirmation('does not have one outcome for each event');
     if (!await this.#isBySequencer(preconfirmation)) return null;
     const {rejected_events: rejected, event, code = '', message} = await this.#promisedLine(preconfirmation);
-    const state = 'preconfirmed';
-    if (!rejected) return {id, sequence, state, preconfirmation, transaction};
-    return new LedgerError(code, message ?? line.message ?? '', {id, event, outcome: 'rejected', state, preconfirmation, transaction});
+    /** @type {api.Sent} */
+    const sent = {id, sequence, state: 'preconfirmed', preconfirmation, transaction};
+    if (promisedId !== id) sent.repeated = true;
+    return rejected ? new LedgerError(code, message ?? line.message ?? '', {...sent, event, outcome: 'rejected'}) : sent;
+  }
+
+  /** A repetition gets the promise of the first transaction with its reference.  @param {Line} line @param {api.Transaction} transaction */
+  async #originalId({original = ''}, transaction) {
+    const first = await unseal(String(this.#servers.genesis), String(original)).catch(() => null);
+    if (!first || !repeats(transaction, first.transaction)) throw badPreconfirmation('is for a transaction that this one does not repeat');
+    return first.transaction.id;
   }
 
   /** @param {unknown} value @param {(id: string) => Promise<Line | null> | undefined} lastLineOf Of a transaction that this client watches.
@@ -98,7 +108,7 @@ export class Preconfirmations {
     const since = performance.now(), preconfirmation = await this.#verified(value), id = preconfirmation.transaction.toLowerCase();
     const line = await lastLineOf(id) ?? await this.#awaitOutcome(id, preconfirmation.by_height, since);
     const notKept = (/** @type {string} */ how) => new LedgerError('NOT_KEPT', `transaction ${id} ${how}; submit it again to learn its outcome`, {id});
-    if (line.state === 'never') throw notKept('is not on Celestia');
+    if (line.state === 'never' || line.state === 'refused') throw notKept('is not on Celestia');
     const promised = await this.#promisedLine(preconfirmation);
     for (const name of /** @type {const} */ (['sequence', 'bundle', 'rejected_events', 'event', 'code'])) {
       if (line[name] !== promised[name]) throw notKept(`is on Celestia with the ${name} ${line[name]}, and not ${promised[name]}`);
@@ -115,7 +125,7 @@ export class Preconfirmations {
   async #awaitOutcome(id, byHeight, since) {
     for (;;) {
       const isOver = this.#servers.height > byHeight || performance.now() - since >= this.#servers.timeoutMs;
-      const line = await this.#servers.get(`/transaction/${id}`, {}, {since}).catch((failure) => {
+      const line = await this.#servers.ask(`/transaction/${id}`, {}, {since}).catch((failure) => {
         if (failure.code !== 'NOT_FOUND') throw failure;
       });
       if (line?.state === 'included' || line?.state === 'final') return line;
@@ -155,7 +165,7 @@ export class Preconfirmations {
   /** @param {number} time */
   #keysAskedAfter(time) {
     if (!this.#keys || this.#keys.askedAt < time) {
-      this.#keys = {askedAt: performance.now(), answer: this.#servers.get('/ledger').catch(() => { this.#keys = null; })};
+      this.#keys = {askedAt: performance.now(), answer: this.#servers.ask('/ledger').catch(() => { this.#keys = null; })};
     }
     return this.#keys.answer;
   }

@@ -3,8 +3,9 @@
 // Every answer and heartbeat that a read relies on passes Servers.check.  The local clock only measures how long something takes.
 
 /** @import * as api from '../ledger.js' */
-/** @import {Body, Reply} from './posting.js' */
+/** @import {Body, Exchange, Reply} from './transport.js' */
 import {LedgerError, refusal} from './errors.js';
+import {readAnswer, readLines, request} from './transport.js';
 
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 2000;
@@ -27,35 +28,13 @@ export const pauseMs = (waitedMs) => Math.min(PAUSE_MIN_MS + waitedMs / 4, PAUSE
 /** @param {string} url @param {any} failure */
 export const describe = (url, {cause, message}) => `${url}: ${cause?.message || message}`;
 
-/** Null unless the response is JSON.  @param {Reply} response */
-export async function readAnswer(response) {
-  const content = await response.text();
-  return response.headers.get('Content-Type')?.includes('json') ? JSON.parse(content) : null;
-}
-
 /** @param {number} status */
 export const mayPass = (status) => status >= 500 || status === 429 || status === 408;
-
-/** Yields the complete lines that have arrived.  @param {Body} body @param {() => void} cutOff @param {number} silentMs */
-export async function* readLines(body, cutOff, silentMs) {
-  const reader = body.getReader();
-  const decoder = new TextDecoder();
-  let begun = '';
-  for (;;) {
-    const timer = setTimeout(cutOff, silentMs);
-    const {value} = await reader.read().finally(() => clearTimeout(timer));
-    if (!value) return;
-    const parts = decoder.decode(value, {stream: true}).split('\n');
-    parts[0] = begun + parts[0];
-    begun = parts.pop() ?? '';
-    yield parts;
-  }
-}
 
 /** @typedef {Partial<api.Stamp> & {url: string}} Stamp */
 
 /** @param {string} url @param {Reply} response @returns {Stamp} */
-const stampOf = (url, {headers}) => ({...JSON.parse(headers.get('x-dsdn-state') ?? '{}'), url});
+const stampOf = (url, {header}) => Object.assign(JSON.parse(header('x-dsdn-state') ?? '{}'), {url});
 
 /** A rollback lowers `next`, so the height of Celestia says which state is newer.  @param {Stamp} stamp @param {Stamp} [seen] */
 function isBehind({cursor, next, height = 0}, seen) {
@@ -66,13 +45,16 @@ function isBehind({cursor, next, height = 0}, seen) {
 
 /** @typedef {{sequence: number, bundle: number}} Place Of a transaction. */
 
-/** @typedef {{path: string, query: Record<string, string>, seen?: Stamp, anyAge?: boolean, promised?: Place | false}} Request */
+/** @typedef {{path: string, query: Record<string, string>, body?: Body, seen?: Stamp, anyAge?: boolean, promised?: Place | false}} Request */
 
 /** Whether the state of an answer lacks that place.  @param {api.Stamp} answer @param {Place} place */
 function lacks({next, preconfirmed}, {sequence, bundle}) {
   const {sequence: open = next, bundles = 0} = preconfirmed ?? {};
   return Math.max(next, open) <= sequence && !(open === sequence && bundles > bundle);
 }
+
+/** @param {Exchange[]} exchanges */
+const cutAll = (exchanges) => exchanges.forEach(({cut}) => cut('no answer came in time'));
 
 /** Asking this server again will not help. */
 class WrongServer extends LedgerError {}
@@ -174,31 +156,34 @@ export class Servers {
   }
 
   /** Throws if the request is to be repeated.
-   * @param {string} url @param {Response} response @param {any} answer @param {{seen?: Stamp, anyAge?: boolean}} needs */
+   * @param {string} url @param {Reply} response @param {any} answer @param {{seen?: Stamp, anyAge?: boolean}} needs */
   #admit(url, response, answer, {seen, anyAge}) {
-    this.#check(this.identify(url, response), {seen, anyAge: anyAge && response.ok});
+    this.#check(this.identify(url, response), {seen, anyAge});
     if (mayPass(response.status)) throw new Error(answer?.message ?? `HTTP status ${response.status}`);
   }
 
-  /** @param {string} url @param {Request} request @param {AbortSignal} signal */
-  async #ask(url, {path, query, seen, anyAge, promised}, signal) {
-    const response = await fetch(url + uncached(path, query), {signal});
-    const answer = await readAnswer(response);
-    this.#admit(url, response, answer, {seen, anyAge});
+  /** @param {string} url @param {Request} asked @param {Exchange[]} exchanges Its own is added. */
+  async #askOne(url, {path, query, body, seen, anyAge, promised}, exchanges) {
+    const exchange = request(url + uncached(path, query), body);
+    exchanges.push(exchange);
+    const response = await exchange.reply, answer = await readAnswer(response);
+    if (body && answer?.code === 'NO_AUTHORITY' && this.identify(url, response).genesis) this.#standbys.add(url);
+    else this.#admit(url, response, answer, {seen, anyAge: anyAge && (response.ok || Boolean(body))});
     if (promised && response.ok && lacks(answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
     return {url, response, answer};
   }
 
   /** Asks that server, and the others too if it is silent.  The first that answers is used from then on.  Fails as that server does.
-   * @param {string} url @param {Request} request */
-  async #askAny(url, request) {
-    const all = new AbortController(), end = setTimeout(() => all.abort(new Error('no answer came in time')), this.attemptMs);
+   * @param {string} url @param {Request} asked */
+  async #askAny(url, asked) {
+    /** @type {Exchange[]} */
+    const all = [], end = setTimeout(cutAll, this.attemptMs, all);
     let patience;
     try {
       const reply = await new Promise((resolve, reject) => {
-        this.#ask(url, request, all.signal).then(resolve, reject);
+        this.#askOne(url, asked, all).then(resolve, reject);
         patience = setTimeout(() => {
-          for (const other of this.urls) if (other !== url) this.#ask(other, request, all.signal).then(resolve, () => {});
+          for (const other of this.urls) if (other !== url) this.#askOne(other, asked, all).then(resolve, () => {});
         }, this.timeoutMs / SHARE_OF_TIMEOUT);
       });
       if (reply.url === url) return reply;
@@ -208,34 +193,36 @@ export class Servers {
     } finally {
       clearTimeout(end);
       clearTimeout(patience);
-      if (this.urls.length > 1) all.abort();
+      cutAll(all);
     }
   }
 
-  /** Makes `url` that of a server which answers, and of the sequencer if that does.  A standby still knows outcomes.
+  /** Makes `url` that of a server which answers, and of the sequencer if that does.  False: it is a standby, which still knows outcomes.
    * @param {number} since When the timeout began. */
   async findSequencer(since) {
-    if (!this.#answering.has(this.url)) await this.get('/ledger', {}, {anyAge: true, since});
-    if (!this.#standbys.has(this.url)) return;
-    const all = new AbortController(), end = setTimeout(() => all.abort(), this.timeoutMs / SHARE_OF_TIMEOUT);
+    if (!this.#answering.has(this.url)) await this.ask('/ledger', {}, {anyAge: true, since});
+    if (!this.#standbys.has(this.url)) return true;
+    /** @type {Exchange[]} */
+    const all = [], end = setTimeout(cutAll, this.timeoutMs / SHARE_OF_TIMEOUT, all);
     this.url = await Promise.any(this.urls.map(async (url) => {
-      await this.#ask(url, {path: '/ledger', query: {}, anyAge: true}, all.signal);
+      await this.#askOne(url, {path: '/ledger', query: {}, anyAge: true}, all);
       if (!this.#answering.has(url) || this.#standbys.has(url)) throw new Error('it is not the sequencer');
       return url;
     })).catch(() => this.url);
     clearTimeout(end);
-    all.abort();
+    cutAll(all);
+    return !this.#standbys.has(this.url);
   }
 
-  /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.
-   * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number}} [options] */
-  async get(path, query = {}, {anyAge = false, since = performance.now()} = {}) {
+  /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.  A `body` makes it a POST, which a standby refuses.
+   * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number, body?: Body}} [options] */
+  async ask(path, query = {}, {anyAge = false, since = performance.now(), body} = {}) {
     const attempts = {since, failures: new Map()}, seen = this.#newest, promised = query.state === 'preconfirmed' && this.#promised;
     for (;;) {
       const {url} = this;
       let response, answer;
       try {
-        ({response, answer} = await this.#askAny(url, {path, query, seen, anyAge, promised}));
+        ({response, answer} = await this.#askAny(url, {path, query, body, seen, anyAge, promised}));
       } catch (failure) {
         await this.#recover(url, failure, attempts);
         continue;
@@ -247,20 +234,19 @@ export class Servers {
 
   /** The lines of one connection, from its first stamp on.  @param {string} url @param {Record<string, string>} query @param {AbortSignal} [signal] */
   async* #stream(url, query, signal) {
-    const connection = new AbortController();
-    const cutOff = () => connection.abort();
+    const {reply, cut} = request(url + uncached('/changes', query)), cutOff = () => cut();
     let seen = this.#newest, checked = false;
     signal?.addEventListener('abort', cutOff);
     try {
-      const timer = setTimeout(cutOff, this.urls.length > 1 ? Math.min(this.attemptMs, STREAM_START_MS) : this.attemptMs);
-      const response = await fetch(url + uncached('/changes', query), {signal: connection.signal}).finally(() => clearTimeout(timer));
-      if (!response.ok || !response.body) {
-        const answer = await response.json().catch(() => null);
+      const timer = setTimeout(cut, this.urls.length > 1 ? Math.min(this.attemptMs, STREAM_START_MS) : this.attemptMs, 'no answer came in time');
+      const response = await reply.finally(() => clearTimeout(timer));
+      if (!response.ok) {
+        const answer = await readAnswer(response).catch(() => null);
         this.#admit(url, response, answer, {seen});
         throw refusal(answer, response.status);
       }
       const stamp = this.identify(url, response);
-      for await (const lines of readLines(response.body, cutOff, SILENT_MS)) {
+      for await (const lines of readLines(response, cut, SILENT_MS)) {
         for (const line of lines) {
           if (line.startsWith('id:')) continue;
           if (this.#newest?.url !== url) seen = this.#newest; // this server's own answers can overtake its stream

@@ -18,6 +18,22 @@ function webCrypto() {
   return globalThis.crypto;
 }
 
+/** @param {number} count */
+export const randomBytes = (count) => webCrypto().getRandomValues(new Uint8Array(count));
+
+/** @implements {api.Transaction} */
+class Transaction {
+  /** @param {string} id @param {Uint8Array} bytes */
+  constructor(id, bytes) {
+    this.id = id;
+    this.bytes = bytes;
+  }
+
+  toJSON() {
+    return {id: this.id, bytes: toHex(this.bytes)};
+  }
+}
+
 export class Key {
   #seed;
   #secret;
@@ -32,7 +48,7 @@ export class Key {
   }
 
   static async generate() {
-    return Key.fromSeed(webCrypto().getRandomValues(new Uint8Array(32)));
+    return Key.fromSeed(randomBytes(32));
   }
 
   /** @param {string | Uint8Array} seed */
@@ -56,6 +72,12 @@ export class Key {
   }
 }
 
+/** Any signer's.  It gets a copy, and what it gives is copied.  @param {api.Signer} key @param {Uint8Array} digest */
+export async function signatureOf(key, digest) {
+  const signature = await key.sign(new Uint8Array(digest));
+  return new Uint8Array(binary(signature instanceof ArrayBuffer ? new Uint8Array(signature) : signature, "the key's signature", 64));
+}
+
 /** Gives the function that hashes under this tag.  @param {string} tag */
 export function taggedHash(tag) {
   const prefix = join([[tag.length], new TextEncoder().encode(tag)]);
@@ -67,19 +89,23 @@ export function taggedHash(tag) {
 
 const hashBundle = taggedHash('dsdn/bundle/1');
 
-/** @type {{publicKey: string, imported: Promise<CryptoKey | null>} | undefined} To import a key takes longer than to verify a signature. */
+/** @param {string} publicKey @returns {Promise<(digest: Uint8Array, signature: Uint8Array) => boolean | Promise<boolean>>} */
+async function verifierOf(publicKey) {
+  const {subtle} = webCrypto();
+  const key = await subtle.importKey('raw', binary(publicKey, 'the public key').slice(), 'Ed25519', false, ['verify']).catch(() => null);
+  if (!key) return () => false;
+  const nodeKey = nodeCrypto?.KeyObject.from(key);
+  if (nodeCrypto && nodeKey) return (digest, signature) => nodeCrypto.verify(null, digest, nodeKey, signature);
+  return (digest, signature) => subtle.verify('Ed25519', key, signature.slice(), digest.slice());
+}
+
+/** @type {{publicKey: string, verifier: ReturnType<typeof verifierOf>} | undefined} To import a key takes longer than to verify a signature. */
 let lastSigner;
 
 /** @param {string} publicKey @param {Uint8Array} digest @param {Uint8Array} signature */
 export async function verifies(publicKey, digest, signature) {
-  const {subtle} = webCrypto();
-  if (lastSigner?.publicKey !== publicKey) {
-    lastSigner = {publicKey, imported: subtle.importKey('raw', binary(publicKey, 'the public key').slice(), 'Ed25519', false, ['verify']).catch(() => null)};
-  }
-  const signer = await lastSigner.imported;
-  if (!signer) return false;
-  if (nodeCrypto) return nodeCrypto.verify(null, digest, nodeCrypto.KeyObject.from(signer), signature);
-  return subtle.verify('Ed25519', signer, signature.slice(), digest.slice());
+  if (lastSigner?.publicKey !== publicKey) lastSigner = {publicKey, verifier: verifierOf(publicKey)};
+  return (await lastSigner.verifier)(digest, signature);
 }
 
 /** What the author signs, which is also the transaction's ID.  @param {string} genesis @param {Uint8Array} bytes */
@@ -88,7 +114,7 @@ function digestOf(genesis, bytes) {
   return hashBundle(binary(genesis, 'the genesis hash', 32), terms, bytes.subarray(OFFSETS.events));
 }
 
-/** @param {string} genesis @param {api.Key} key @param {Uint8Array[]} frames @param {number} nonce @param {number} validUntil
+/** @param {string} genesis @param {api.Signer} key @param {Uint8Array[]} frames @param {number} nonce @param {number} validUntil
  * @returns {Promise<api.Transaction>} */
 export async function seal(genesis, key, frames, nonce, validUntil) {
   const bytes = join([
@@ -102,31 +128,32 @@ export async function seal(genesis, key, frames, nonce, validUntil) {
     ...frames,
   ]);
   const digest = await digestOf(genesis, bytes);
-  const id = toHex(digest);
-  bytes.set(await key.sign(digest), OFFSETS.signature);
-  return {id, bytes};
+  bytes.set(await signatureOf(key, digest), OFFSETS.signature);
+  return new Transaction(toHex(digest), bytes);
 }
 
 /** Reads what an application has stored.  @param {string} genesis @param {api.Stored} stored */
 export async function unseal(genesis, stored) {
   const given = typeof stored === 'string' || stored instanceof Uint8Array ? {id: undefined, bytes: stored} : stored;
-  const bytes = new Uint8Array(binary(given?.bytes, "a transaction's bytes"));
+  const bytes = new Uint8Array(binary(typeof given?.bytes === 'string' ? given.bytes.trim() : given?.bytes, "a transaction's bytes"));
   const view = new DataView(bytes.buffer);
   const isWhole = bytes.length > OFFSETS.events && bytes.length === OFFSETS.events + view.getUint32(OFFSETS.eventsSize, true);
   if (!isWhole || bytes[0] !== POOL_KIND) throw invalid('these bytes', 'are not one signed transaction');
   const id = toHex(await digestOf(genesis, bytes));
   if (given.id !== undefined && given.id !== id) throw invalid(`the transaction ${given.id}`, 'is damaged, or was signed for another ledger');
-  return {
-    transaction: {id, bytes},
-    publicKey: toHex(bytes.subarray(OFFSETS.author, OFFSETS.nonce)),
-    nonce: Number(view.getBigUint64(OFFSETS.nonce, true)),
-  };
+  return {transaction: new Transaction(id, bytes), nonce: Number(view.getBigUint64(OFFSETS.nonce, true))};
 }
 
 /** @param {api.Transaction} transaction */
-export function isSigned({id, bytes}) {
-  return verifies(toHex(bytes.subarray(OFFSETS.author, OFFSETS.nonce)), binary(id, 'the ID'), bytes.subarray(OFFSETS.signature, OFFSETS.events));
-}
+export const authorOf = ({bytes}) => toHex(bytes.subarray(OFFSETS.author, OFFSETS.nonce));
+
+/** @param {api.Transaction} transaction */
+export const eventsOf = ({bytes}) => bytes.subarray(OFFSETS.events);
 
 /** @param {api.Transaction} transaction */
 export const eventCount = ({bytes}) => bytes[OFFSETS.eventCount] + 256 * bytes[OFFSETS.eventCount + 1];
+
+/** @param {api.Transaction} transaction */
+export function isSigned(transaction) {
+  return verifies(authorOf(transaction), binary(transaction.id, 'the ID'), transaction.bytes.subarray(OFFSETS.signature, OFFSETS.events));
+}

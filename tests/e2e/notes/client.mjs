@@ -1,6 +1,7 @@
 // The JavaScript client of a ledger.  Usage: node client.mjs node|browser|scripted LEDGER_URL
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
+import {subscribe} from 'node:diagnostics_channel';
 import {once} from 'node:events';
 import {readFileSync} from 'node:fs';
 import {createServer} from 'node:http';
@@ -75,11 +76,8 @@ const {connect, Key} = await import(localModule);
 const written = (topic, add = 1) => ({type: 'Written', payload: {topic, number: 0, add}});
 const erased = (topic) => ({type: 'Erased', payload: {topic, number: 0}});
 
-const requests = [], plainFetch = fetch;
-globalThis.fetch = (address, options) => {
-  requests.push({address, signal: options.signal});
-  return plainFetch(address, options);
-};
+const requests = [];
+subscribe('http.client.request.start', ({request}) => requests.push(request));
 
 /** The server gives no preconfirmations. */
 async function waitsForCelestia(ledger, key) {
@@ -101,9 +99,12 @@ async function refusesMistakes(ledger, key) {
     () => ledger.sign(key, event, {nonce: 1, valid_until: 1}), () => ledger.prepare(key, event, {validUntil: 1}),
     () => ledger.prepare(key, event, {expiresIn: '60'}), () => ledger.submit(stored, {timeout: 1}), () => ledger.submit(),
     () => ledger.submit({...stored, id: '00'}), () => ledger.submit(stored.bytes.slice(0, -1)), () => ledger.row('note', ['a', 0], {proof: true}),
+    () => ledger.send(key, event, {reference: 117}), () => ledger.send(key, event, {reference: null}), () => ledger.submit(stored, {reference: 'a'}),
+    () => ledger.send({publicKey: key.publicKey, sign: () => new Uint8Array(63)}, event),
     () => ledger.page('note', {prefx: 'a'}), () => ledger.rows('note', 'a'), () => ledger.subscribe({finall: true}).next(),
   ];
-  await ledger.submit(stored);
+  const json = JSON.parse(JSON.stringify(stored));
+  for (const form of [stored, json, `${json.bytes}\n`]) assert.equal((await ledger.submit(form)).id, stored.id);
   await assert.rejects(ledger.submit(stored.bytes.map((byte, i, {length}) => (i === length - 1 ? 7 : byte))), {code: 'BAD_SIGNATURE'}); // and not "never"
   for (const mistake of mistakes) await assert.rejects(mistake, {code: 'INVALID'}, String(mistake));
 }
@@ -119,7 +120,7 @@ async function keepsOrder(ledger, key) {
 async function sharesRequests(ledger, key) {
   requests.length = 0;
   await Promise.all(Array.from({length: 1500}, () => ledger.send(key, written('crowd'))));
-  assert.equal(requests.filter(({address}) => address.includes('/nonce/')).length, 1);
+  assert.equal(requests.filter(({method, path}) => method === 'POST' && path.includes('/nonce/')).length, 1);
   assert.ok(requests.length <= 10, `${requests.length} requests`);
   assert.equal((await ledger.row('note', ['crowd', 0])).count, '1500');
 }
@@ -141,7 +142,7 @@ async function sharesStream(ledger, key) {
     for (let missed = 2; missed <= 10; missed++) assert.equal(await nextCount(), String(missed));
     await idle.return();
   }
-  assert.equal(requests.filter(({address, signal}) => address.includes('/changes') && !signal.aborted).length, 1);
+  assert.equal(requests.filter(({path, socket}) => path.includes('/changes') && !socket.destroyed).length, 1);
   await Promise.all(watchers.map((each) => each.return()));
 }
 
@@ -215,6 +216,27 @@ async function scripted() {
 
   assert.equal((await (await connect([`${url}/silent`, `${url}/f`], {timeout: 60})).row('t', 1)).v, 'good');
   assert.equal((await (await connect([`${url}/standby`, `${url}/f`], patient)).send(key, event)).sequence, 2);
+
+  const repeating = await connect(`${url}/g`);
+  for (let i = 0; i < 2; i++) assert.equal((await repeating.send(key, event)).sequence, 2);
+  assert.equal((await repeating.send(key, event, {reference: 'invoice 1'})).repeated, true);
+
+  await assert.rejects(proxied.sign(key, event, {nonce: 1, reference: 'invoice 1'}), {code: 'UNSUPPORTED'});
+  await hashesReferences();
+}
+
+async function hashesReferences() {
+  const {hashes, refused} = JSON.parse(readFileSync(new URL('../../references.json', import.meta.url), 'utf8'));
+  const sign = async (key, reference, genesis = hashes[0].genesis) =>
+    (await connect(`${url}/genesis/${genesis}`)).sign(key, {type: 'E', payload: {}}, {nonce: 1, reference});
+  for (const {seed, genesis, text, hash} of hashes) {
+    const key = await Key.fromSeed(seed), remote = {publicKey: Buffer.from(key.publicKey, 'hex'), sign: async (digest) => (await key.sign(digest)).buffer};
+    for (const signer of [key, remote]) assert.equal((await sign(signer, text, genesis)).bytes.slice(-36).toHex(), `3a000120${hash}`, text);
+  }
+  const key = await Key.generate(), other = await Key.generate(), turns = [key, other];
+  for (const text of [...refused, '\ud800']) await assert.rejects(sign(key, text), {code: 'INVALID'}, text);
+  await assert.rejects(sign({publicKey: key.publicKey, sign: (digest) => turns.shift().sign(digest)}, 'a'), {code: 'INVALID', message: /different ways/});
+  await assert.rejects(sign({publicKey: key.publicKey, sign: (digest) => other.sign(digest)}, 'a'), {code: 'INVALID', message: /not a plain/});
 }
 
 await {node: inNode, browser: inBrowser, scripted}[mode]();

@@ -1,6 +1,7 @@
 """A sequencer whose preconfirmations are wrong in the way that the first part of the path names, which a real one cannot be made to give.
 
 Under /never-NAME it says "never" after a promise, once a row has been read. That row lists the IDs that were posted there.
+Under /repeated, /other-events and /unreferenced it promises the place of an earlier transaction, which is right only in the first case.
 Under /vector/N it has the ledger of that vector of the format, and says that it was kept.
 """
 
@@ -28,6 +29,8 @@ BEFORE = {
     "epoch": {"epoch": 2},
     "replaced": {"signer": stranger.public_key, "epoch": 0},
     "rejected": {"outcomes": [4]},
+    "repeated": {"outcomes": [0, 0]},
+    "other-events": {"outcomes": [0, 0]},
 }
 AFTER = {"signature": {"bundle": 4}, "member": {"amount": 1}, "version": {"version": 2}}
 LATER = {
@@ -44,6 +47,10 @@ posted, was_read = defaultdict(set), defaultdict(threading.Event)
 
 def tagged(tag, message):
     return hashlib.sha256(bytes([len(tag)]) + tag + message).digest()
+
+
+def id_of(transaction):
+    return tagged(b"dsdn/bundle/1", bytes(32) + transaction[1:56] + transaction[120:]).hex()
 
 
 def preconfirmation(case, id):
@@ -69,7 +76,7 @@ class Handler(BaseHTTPRequestHandler):
         _, case, route, *_ = self.path.split("?")[0].split("/")
         event = {"name": "E", "type": 1, "version": 1, "fields": []}
         answer = self.stamp() | {"events": [event], "codes": [], "nonce": 0, "sequencer": sequencer.public_key, "epoch": 1}
-        answer |= KEPT | LATER.get(case, {})
+        answer |= {"reference": {"type": 0x3A, "version": 1}} | KEPT | LATER.get(case, {})
         if case == "vector":
             answer |= about_vector(VECTORS["valid"][int(route)])
         if route == "row" and case.startswith("never"):
@@ -86,9 +93,14 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self):
         case, body = self.path.split("/")[1], self.rfile.read(int(self.headers["Content-Length"]))
-        id = tagged(b"dsdn/bundle/1", bytes(32) + body[1:56] + body[120:]).hex()
+        if "/nonce/" in self.path:
+            return self.answer(200, [{"first": 1, "shared": False}])
+        id = id_of(body)
         head = self.stamp() | {"type": "head", "join": "token", "joined": False, "judged": 1, "lines": 1}
         early = KEPT | {"id": id, "state": "preconfirmed", "waits": True, "preconfirmation": preconfirmation(case, id)}
+        if case in ("repeated", "other-events", "unreferenced"):
+            original = body[:34] + b"\xff" + body[35:-1] + bytes([body[-1] ^ (case == "other-events")])
+            early |= {"repeated": True, "original": original.hex(), "preconfirmation": preconfirmation(case, id_of(original))}
         last = KEPT | {"id": id} | LATER.get(case, {})
         posted[case].add(id)
         if case.startswith("never"):

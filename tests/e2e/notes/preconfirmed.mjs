@@ -12,16 +12,20 @@ const absent = {type: 'Erased', payload: {topic: 'absent', number: 0}};
 const failure = (promise) => promise.then((sent) => assert.fail(`it gave ${JSON.stringify(sent)}`), (error) => error);
 
 async function lies() {
-  const send = async (lie) => {
+  const send = async (lie, reference) => {
     const ledger = await connect(`${url}/${lie}`, {timeout});
-    return {ledger, ...await ledger.send(key, {type: 'E', payload: {}}, early)};
+    return {ledger, ...await ledger.send(key, {type: 'E', payload: {}}, {reference, ...early})};
   };
-  for (const lie of ['ledger', 'transaction', 'events', 'stranger', 'epoch', 'signature', 'member']) {
+  for (const lie of ['ledger', 'transaction', 'events', 'stranger', 'epoch', 'signature', 'member', 'unreferenced']) {
     const {code, outcome, preconfirmation, transaction} = await failure(send(lie));
     assert.deepEqual([code, outcome, preconfirmation, transaction.id.length], ['BAD_PRECONFIRMATION', 'unknown', undefined, 64], lie);
   }
   for (const lie of ['replaced', 'version']) assert.equal((await send(lie)).state, 'included', lie);
   await assert.rejects(send('rejected'), {code: 'CONFLICT', outcome: 'rejected', state: 'preconfirmed'}); // although the line says otherwise
+
+  const repetition = await send('repeated', 'invoice 1');
+  assert.deepEqual([repetition.state, repetition.repeated, repetition.id], ['preconfirmed', true, repetition.transaction.id]);
+  await assert.rejects(send('other-events', 'invoice 1'), {code: 'BAD_PRECONFIRMATION'});
 
   const verdicts = {moved: 'NOT_KEPT', postponed: 'NOT_KEPT', late: 'NOT_KEPT', misreported: 'NOT_KEPT', undated: 'OUTCOME_UNKNOWN', missing: 'OUTCOME_UNKNOWN'};
   for (const [lie, code] of Object.entries(verdicts)) {

@@ -4,8 +4,10 @@ import hashlib
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qs, urlsplit
 
 SCHEMA = {"genesis": "00" * 32, "events": [{"name": "E", "type": 1, "version": 1, "fields": []}], "atomic": None, "tables": [{"name": "t"}]}
+REMEMBERING = SCHEMA | {"reference": {"name": "Referenced", "type": 0x3A, "version": 1}}
 NOW_MS, OTHER = 5 << 32, "11" * 32
 GOOD, BAD = {"row": {"v": "good"}}, {"row": {"v": "bad"}}
 
@@ -64,7 +66,7 @@ script = [
     ("/rows/t", 200, page("9a", a="gone")),
     # Another program has the nonce.  Then a response is lost, and the events must not be signed again.
     ("/nonce/", 200, {"nonce": 4}),
-    ("/transactions nonce 5", 200, answers([refusal("NONCE_TAKEN")])),
+    ("/transactions nonce 5", 200, answers([refusal("NONCE_TAKEN", waits=True)], [{"state": "never", "code": "NONCE_USED"}])),
     ("/nonce/", 200, {"nonce": 4}),
     ("/transactions nonce 6", 502, "a proxy has failed", None),
     ("/ledger", 200, NEW),
@@ -142,6 +144,16 @@ script = [
     ("/f/ledger", 200, NEW),
     ("/f/nonce/", 200, {"nonce": 0}),
     ("/f/transactions nonce 1", 200, answers([FINAL])),
+    # A proxy has repeated the first attempt, so the conflict is with the transaction itself.  Then too many wait at the server.
+    ("/g/schema", 200, SCHEMA),
+    ("/g/nonce/", 200, {"nonce": 0}),
+    ("/g/transactions nonce 1", 200, answers([refusal("NONCE_USED", waits=True)], [FINAL])),
+    ("/g/transactions nonce 2", 200, answers([{"state": "pending", "code": "TOO_MANY_WAITING"}])),
+    ("/g/transactions nonce 2", 200, answers([FINAL])),
+    # With a reference, a conflict is not waited for.
+    ("/g/schema", 200, REMEMBERING),
+    ("/g/transactions nonce 3", 200, answers([refusal("NONCE_TAKEN", waits=True)])),
+    ("/g/transactions nonce 4", 200, answers([FINAL | {"repeated": True}])),
 ]
 asked_before = set()
 posted = []  # the IDs
@@ -159,8 +171,22 @@ class Handler(BaseHTTPRequestHandler):
             threading.Event().wait()
         if self.path.startswith("/standby/"):
             return self.respond(200, SCHEMA, NEW | {"no_preconfirmations": "NOT_SEQUENCER"})
+        if self.path.startswith("/genesis/"):
+            other = {"genesis": self.path.split("/")[2]}
+            return self.respond(200, REMEMBERING | other, NEW | other)
         with turn:
-            self.answer_in_turn(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            if body and "/nonce/" in self.path:
+                self.hand_out_nonces()
+            else:
+                self.answer_in_turn(body)
+
+    def hand_out_nonces(self):
+        """A client may ask more often than the script demands, and then nobody else has used the key."""
+        url = urlsplit(self.path)
+        _, _, known, state, *_ = *(script.pop(0) if script and url.path.startswith(script[0][0]) else ("", 200, {})), NEW
+        above = int(parse_qs(url.query).get("above", [0])[0])
+        self.respond(200, {"first": 1 + max([above, *known.values()]), "shared": False}, state)
 
     def answer_in_turn(self, body):
         asked = f"{self.path.split('?')[0]} nonce {body[34]} era {body[46]}" if body else self.path  # the era is valid_until >> 32
