@@ -92,7 +92,7 @@ const hashBundle = taggedHash('dsdn/bundle/1');
 /** @param {string} publicKey @returns {Promise<(digest: Uint8Array, signature: Uint8Array) => boolean | Promise<boolean>>} */
 async function verifierOf(publicKey) {
   const {subtle} = webCrypto();
-  const key = await subtle.importKey('raw', binary(publicKey, 'the public key').slice(), 'Ed25519', false, ['verify']).catch(() => null);
+  const key = await subtle.importKey('raw', binary(publicKey, 'the public key').slice(), 'Ed25519', true, ['verify']).catch(() => null);
   if (!key) return () => false;
   const nodeKey = nodeCrypto?.KeyObject.from(key);
   if (nodeCrypto && nodeKey) return (digest, signature) => nodeCrypto.verify(null, digest, nodeKey, signature);
