@@ -7,6 +7,7 @@
 #include "statemachine/rules.h"
 #include "views/catalogues.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* A restart checks at most about so many bytes of batches again, which takes two seconds. */
@@ -65,6 +66,7 @@ void ledger_close(struct ledger *l)
     ledger_standby_close(&l->standby);
     ledger_takeover_close(&l->takeover);
     ledger_forget_orders(l);
+    free(l->nonces);
     ledger_preconfirm_close(&l->preconfirm);
     ledger_alerts_close(&l->alerts);
     ledger_history_close(&l->history);

@@ -8,6 +8,7 @@
 #include "services/ledger/ledger_history.h"
 #include "services/ledger/ledger_keys.h"
 #include "services/ledger/ledger_meanwhile.h"
+#include "services/ledger/ledger_nonces.h"
 #include "services/ledger/ledger_pool.h"
 #include "services/ledger/ledger_preconfirm.h"
 #include "services/ledger/ledger_proofs.h"
@@ -26,6 +27,7 @@ struct ledger {
     struct dsdn_error failure; /* found while a batch was applied; it ends the next turn */
     struct outcomes *outcomes;
     struct ledger_waiting waiting;
+    struct nonce_counters *nonces; /* NULL: nobody has asked for any */
     struct ledger_alerts alerts;
     struct ledger_keys keys;
     struct ledger_standby standby;

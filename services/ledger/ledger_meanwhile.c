@@ -24,7 +24,7 @@ static void serve(struct ledger *l, bool waits)
     assert(!m->is_serving);
     m->is_serving = m->is_long = true;
     loop_turn(&l->seq.host.loop, waits && !l->seq.serve.queue.first);
-    if (l->seq.serve.queue.first || ledger_journal(l)) {
+    if (l->seq.serve.queue.first || ledger_journal(l) || l->waiting.in_line.cnt) {
         (void)intake_judge(&l->seq.serve.queue);
         loop_turn(&l->seq.host.loop, false); /* sends the responses */
     }

@@ -165,6 +165,7 @@ int ledger_pool_open(struct ledger *l, struct dsdn_error *error)
                                             .fuel_bound =
                                                 has_default_limit || o->batch_fuel ? fuel_bound : NULL,
                                             .spill_dir = p->spill_dir,
+                                            .ceiling = ledger_nonces_ceiling,
                                             .pause = ledger_pause,
                                             .ended = on_ended};
     int rc = dsdn_pool_serve_ledger(l->seq.pool, &policy, error);

@@ -30,6 +30,13 @@ static uint64_t now_ms(const struct dsdn_follow_status *log)
     return clock_ms > log->newest.time_ms ? clock_ms : log->newest.time_ms;
 }
 
+uint64_t ledger_now_ms(const struct ledger *l)
+{
+    struct dsdn_follow_status log;
+    dsdn_follow_status(l->seq.follow, &log);
+    return now_ms(&log);
+}
+
 static void write_reason(struct dsdn_text *t, const char *member, const char *reason)
 {
     dsdn_text_key(t, member);

@@ -24,4 +24,7 @@ void ledger_write_stamp_of(const struct ledger *l, const struct dsdn_engine *pre
 /* The handler of all routes for clients.  It adds the header, and calls the handler of the route's page. */
 void ledger_serve_stamped(void *self, struct dsdn_request *r);
 
+/* The member `now_ms`. */
+uint64_t ledger_now_ms(const struct ledger *l);
+
 #endif

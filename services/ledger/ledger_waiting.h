@@ -12,7 +12,14 @@
  *
  * Preconfirmations come a thousand times a second, which is too often for that.  So a waiter that wants one
  * spends its first second in a short list of its own, and only that list is read after each release.
- * Those who wait longer get a pass at most twenty times a second. */
+ * Those who wait longer get a pass at most twenty times a second.
+ *
+ * Requests that join one response may overlap.  Each names its predecessor, and is *held* until the pool has
+ * judged that one.  If anything of it was left behind, the request is skipped as a whole, so no transaction
+ * passes an earlier one of its key.  The response remembers only the last number.
+ *
+ * Anybody can wait, so priority keys have room of their own.  The other responses get in line for each step
+ * of a pass, and a turn of the loop admits only a few of them. */
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_WAITING_H
 #define DSDN_SERVICES_LEDGER_LEDGER_WAITING_H
 
@@ -26,15 +33,23 @@ struct waiting_facts {
     bool is_indexed, takes_bundles, is_stale;
 };
 
+struct waiting_list {
+    struct waiting_place *first, *last;
+    uint32_t cnt;
+};
+
 struct ledger_waiting {
-    struct waiting_request *open; /* the responses that can be joined */
-    uint32_t open_cnt;
-    size_t waiter_cnt;          /* of all requests */
-    struct waiting_facts facts; /* when they were last woken */
+    struct waiting_list open;      /* the responses that can be joined */
+    struct waiting_list in_line;   /* those of them that wait for a step */
+    struct waiting_list lingering; /* requests that will have their preconfirmations in a moment */
+    size_t waiter_cnt;             /* of all requests */
+    struct waiting_facts facts;    /* when they were last woken */
 };
 
 void ledger_serve_transactions(void *self, struct dsdn_request *r);
 void ledger_waiting_turn(struct ledger *l);
+/* For each turn of the loop, also within a pause. */
+void ledger_waiting_admit(struct ledger *l);
 /* More preconfirmations have been released. */
 void ledger_waiting_preconfirmed(struct ledger *l);
 

@@ -19,6 +19,8 @@
 static const struct page_input schema_inputs[] = {SELECTION, {NULL, NULL, NULL}};
 static const struct page_input row_inputs[] = {{"state", "query", NULL}, {NULL, NULL, NULL}};
 static const struct page_input rows_inputs[] = {SELECTION, {"state", "query", NULL}, {NULL, NULL, NULL}};
+static const struct page_input transactions_inputs[] = {
+    {"number", "query", "integer"}, {"after", "query", "integer"}, {NULL, NULL, NULL}};
 static const struct page_input changes_inputs[] = {
     {"Last-Event-ID", "header", NULL}, SELECTION, {NULL, NULL, NULL}};
 
@@ -84,7 +86,16 @@ static const struct page ledger_pages[] = {
                  {"preconfirm", DSDN_PARAM_TEXT}}},
      "postLedgerTransactions",
      "Submits signed transactions, and waits for the outcome of each or for the proof that it has none; one JSON object a line",
-     PAGE_OF("application/x-ndjson")},
+     PAGE_OF("application/x-ndjson"),
+     .inputs = transactions_inputs},
+    {{.method = "POST",
+      .path = "/nonce/{id}",
+      .answer = ledger_serve_nonces,
+      .body_max = LEDGER_NONCE_PROOF_LEN,
+      .params = {{"id", DSDN_PARAM_ID}, {"count", DSDN_PARAM_U64}, {"above", DSDN_PARAM_U64}}},
+     "postLedgerNonces",
+     "Hands out nonces to one of the workers that hold a key",
+     PAGE_JSON("{first:integer count:integer shared:boolean}")},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction",
      "The position of a transaction, and its first rejected event",

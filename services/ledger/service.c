@@ -114,6 +114,7 @@ static bool judged(void *self)
 {
     ledger_preconfirm_run(self);
     ledger_preconfirm_release(self);
+    ledger_waiting_admit(self);
     return ledger_preconfirm_covers_pool(self);
 }
 

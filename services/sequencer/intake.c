@@ -263,7 +263,7 @@ static void on_gone(struct dsdn_request *r)
 
 void intake_request(struct intake_queue *queue, struct dsdn_request *r)
 {
-    static const struct intake_listener listener = {on_judged, on_done};
+    static const struct intake_listener listener = {.judged = on_judged, .done = on_done};
     if (!r->body_len) {
         dsdn_answer_error(r, 400, "MALFORMED", "the request contains no transaction");
         return;
@@ -329,10 +329,12 @@ bool intake_judge(struct intake_queue *queue)
         dequeue(job);
         if (queue->has_ledger_pool && !job->verified && !job->stops_all) verify_group(job);
         for (uint32_t slice = job->verified ? job->verified : SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
-        if (more)
+        if (more) {
             enqueue(job);
-        else
-            done[done_cnt++] = job;
+            continue;
+        }
+        done[done_cnt++] = job;
+        if (job->listener->judged_all) job->listener->judged_all(job->self, !job->rest.len && !job->stopped_keys.len && !job->stops_all);
     }
     struct sequencer *seq = queue->sequencer;
     const bool is_durable = seq->hooks.judged && seq->hooks.judged(seq);

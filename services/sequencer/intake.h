@@ -22,6 +22,9 @@ struct intake_listener {
                    const struct dsdn_error *why);
     /* Called last, when the job is gone.  What was accepted is durable, unless `unsynced` has a code. */
     void (*done)(void *self, const struct dsdn_error *unsynced);
+    /* Called before that, and before the sync.  `is_whole`: all were judged, and no key was stopped (intake_keep_order).  It may submit
+     * jobs, which then share the sync.  May be NULL. */
+    void (*judged_all)(void *self, bool is_whole);
 };
 
 /* intake_submit queues bundles, which must outlive the job.  NULL: out of memory. */

@@ -25,6 +25,8 @@ struct dsdn_pool_policy {
     /* The most fuel that a transaction can use.  Without priority, more than batch_fuel is refused.  NULL:
      * none is refused. */
     uint64_t (*fuel_bound)(const struct dsdn_prepared *transaction);
+    /* A transaction with a higher nonce waits.  It may call dsdn_pool_find.  May be NULL. */
+    uint64_t (*ceiling)(void *self, const struct dsdn_state *s, const uint8_t author[32]);
     const char *spill_dir;  /* for published transactions that are not final; outlives the pool */
     uint32_t spill_bundles; /* so many of them make a file; 0: DSDN_POOL_SPILL_BUNDLES */
     /* Long work calls this with the bytes of the transactions that it has handled since the last call.  It

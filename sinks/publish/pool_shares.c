@@ -198,11 +198,19 @@ static bool counts_as_cost(const struct pool_entry *entry)
     return entry->author->share.lane != POOL_LANE_PRIORITY && !entry->was_published;
 }
 
+static bool is_above_ceiling(const struct proposal *p, const struct pool_entry *entry)
+{
+    const struct dsdn_pool_policy *policy = &p->pool->ledger->policy;
+    return policy->ceiling && !entry->was_published &&
+           entry->nonce > policy->ceiling(p->pool->options.self, dsdn_engine_state(p->e), entry->author->key);
+}
+
 /* A rollback may have taken back the rules for which a transaction was accepted. */
 static bool must_wait(const struct proposal *p, const struct pool_entry *entry)
 {
     if (counts_as_cost(entry) && p->other_bytes + entry->len > p->pool->ledger->other_bytes) return true;
-    return pool_throttled(p->pool, dsdn_engine_state(p->e), entry, p->time_ms) ||
+    return is_above_ceiling(p, entry) ||
+           pool_throttled(p->pool, dsdn_engine_state(p->e), entry, p->time_ms) ||
            pool_decode(p->pool, p->e, entry->bytes, entry->len, NULL) != DSDN_POOL_ACCEPTED;
 }
 

@@ -1,10 +1,13 @@
 """POST /transactions, without a client that would hide its lines.  Usage: waiting.py PART DEVNET_URL LEDGER_URL [ARGUMENT]"""
 
 import contextlib
+import hashlib
+import http.client
 import json
 import os
 import signal
 import sys
+import time
 import urllib.error
 import urllib.request
 from pathlib import Path
@@ -123,8 +126,86 @@ def unknown_names():
     assert [request(path).status for path in ("/rows/note?_=1&&_=2&", "/schema?prefix=a", "/ledger.js?v=2")] == [200] * 3
 
 
+class Unanswered:
+    """A request that the server has read, or reads before any later one."""
+
+    def __init__(self, body, query):
+        self.connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=patience)
+        self.connection.request("POST", "/transactions?" + query, body)
+        request("/health").read()
+
+    def head(self):
+        return json.loads(self.connection.getresponse().readline())
+
+
+def overlapping():
+    with no_blocks():
+        opened = Response(signed(201))
+        join = f"timeout={patience}&join={opened.head['join']}"
+        early = Unanswered(signed(203), f"{join}&number=2&after=1")
+        assert json.load(request(f"/nonce/{key.public_key}"))["pending"] == 201
+        assert not Response(signed(202), f"{join}&number=1").head["skipped"]
+        if early.head()["skipped"]:  # on a machine that needs a second for two requests
+            Response(signed(203), f"{join}&number=3")
+        Response(signed(204), f"{join}&number=4")
+        assert not Response(signed(205), f"{join}&number=5&after=4").head["skipped"]
+
+        behind = [Unanswered(signed(200 + n), f"{join}&number={n}&after={n - 1}") for n in (8, 7)]
+        says(Response(signed(206)[:-1] + b"\2", f"{join}&number=6&after=5"), "refused BAD_SIGNATURE")
+        heads = [each.head() for each in behind]
+        heads.append(Response(signed(209), f"{join}&number=10&after=9").head)  # which never comes
+        heads.append(Response(signed(209), "join=%ff&number=2&after=1").head)
+        assert [(head["skipped"], head["joined"], head["judged"]) for head in heads] == [(True, True, 0)] * 4, heads
+        assert json.load(request(f"/nonce/{key.public_key}"))["pending"] == 205
+        Response(signed(206), f"{join}&number=11")
+        assert not Response(signed(207), f"{join}&number=12&after=11").head["skipped"]
+        for query in "number=1", f"{join}&number=0", f"{join}&number=x", f"{join}&after=1", f"{join}&number=1&after=1":
+            assert json.load(request("/transactions?" + query, signed(208)))["code"] == "PARAMETER", query
+    says(opened, *["final"] * 7)
+
+
+def nonces(worker, query="", signer=None, lasts_ms=60000):
+    state = json.load(request("/ledger"))
+    claim = bytes([worker] * 16) + (state["now_ms"] + lasts_ms).to_bytes(8, "little")
+    digest = hashlib.sha256(b"\x0ddsdn/nonces/1" + bytes.fromhex(state["genesis"]) + claim).digest()
+    answer = json.load(request(f"/nonce/{key.public_key}?{query}", claim + (signer or key).sign(digest)))
+    return answer.get("code") or (answer["first"], answer["shared"])
+
+
+def shared_key():
+    assert [nonces(1, signer=Key.generate()), nonces(1, lasts_ms=-1), nonces(1, lasts_ms=7200000)] == [
+        "BAD_SIGNATURE",
+        "EXPIRED",
+        "EXPIRED",
+    ]
+    assert [nonces(1, query) for query in ("count=0", "count=16385", f"above={2**63}")] == ["PARAMETER"] * 3
+    assert json.load(request(f"/nonce/{key.public_key}", b"short"))["code"] == "MALFORMED"
+    assert [nonces(1, "count=2"), nonces(1, "above=299")] == [(208, False), (300, False)]
+    assert "shared" not in Response(signed(208) + signed(209) + signed(300) + signed(301)).head
+
+    late, many = signed(334), b"".join(map(signed, range(335, 435)))
+    begun = time.monotonic()
+    assert [nonces(2), nonces(1, "count=100")] == [(334, True), (335, True)]
+    passing = Response(many)
+    assert passing.head["shared"] == [key.public_key]
+    next(passing)  # a batch has run, with all that could
+    late = Response(late)
+    if time.monotonic() < begun + 1.5:  # else it may have lapsed
+        says(late, "final")
+    says(passing, *["final"] * 99)
+
+    assert nonces(2, "count=100")[0] == 435
+    says(Response(signed(534)), "final")  # the others lapse
+    firsts = [nonces(2, "count=16384")[0] for _ in range(5)]
+    assert firsts == [535 + i % 4 * 16384 for i in range(5)], firsts  # no higher one could ever run
+
+
 def first():
+    global key
     answers()
+    key = Key.generate()
+    overlapping()
+    shared_key()
     unknown_names()
 
 
@@ -141,6 +222,7 @@ def again():
 def standby():
     again()
     says(Response(signed(1)), "refused NO_AUTHORITY")
+    assert nonces(1) == "NO_AUTHORITY"
 
 
 def grow():
