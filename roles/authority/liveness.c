@@ -97,9 +97,7 @@ static void doubt_remove(struct dsdn_node_health *h, uint32_t i)
     h->doubts[i] = h->doubts[--h->doubt_cnt];
 }
 
-/* The chunk, if the node must be able to serve it; otherwise NULL. */
-static const struct dsdn_row_chunk *held_live(const struct dsdn_state *s, const uint8_t chunk[32],
-                                              const uint8_t node[32])
+const struct dsdn_row_replica *dsdn_liveness_replica(const struct dsdn_state *s, const uint8_t chunk[32], const uint8_t node[32])
 {
     uint8_t key[64];
     memcpy(key, chunk, 32);
@@ -107,7 +105,34 @@ static const struct dsdn_row_chunk *held_live(const struct dsdn_state *s, const 
     uint32_t replica = dsdn_replica_find(s, key);
     uint32_t row = dsdn_chunk_find(s, chunk);
     if (replica == DSDN_NO_ROW || row == DSDN_NO_ROW || dsdn_chunk_to_go(s, row)) return NULL;
-    return dsdn_replica_at(s, replica)->state == DSDN_REPLICA_LIVE ? dsdn_chunk_at(s, row) : NULL;
+    return dsdn_replica_at(s, replica);
+}
+
+static bool held_live(const struct dsdn_state *s, const uint8_t chunk[32], const uint8_t node[32])
+{
+    const struct dsdn_row_replica *r = dsdn_liveness_replica(s, chunk, node);
+    return r && r->state == DSDN_REPLICA_LIVE;
+}
+
+/* The chunk, if the node must be able to serve it; otherwise NULL.  A withheld replica still counts when it is suspect.  Otherwise its
+ * sweep would readmit a node that serves nothing, which would then take its replicas back from those that do. */
+static const struct dsdn_row_chunk *must_serve(const struct dsdn_state *s, const struct dsdn_node_health *h, const uint8_t chunk[32])
+{
+    const struct dsdn_row_replica *r = dsdn_liveness_replica(s, chunk, h->id);
+    const uint32_t i = doubt_index(h, chunk);
+    const bool is_withheld = i < h->doubt_cnt && h->doubts[i].is_withheld;
+    if (!r || (r->state != DSDN_REPLICA_LIVE && !(r->state == DSDN_REPLICA_SUSPECT && is_withheld))) return NULL;
+    return dsdn_chunk_at(s, dsdn_chunk_find(s, chunk));
+}
+
+static void survey_doubts(const struct dsdn_state *s, struct dsdn_node_health *h)
+{
+    for (uint32_t i = h->doubt_cnt; i--;) {
+        struct dsdn_doubt *d = &h->doubts[i];
+        const struct dsdn_row_replica *r = dsdn_liveness_replica(s, d->chunk, h->id);
+        if (r && r->state == DSDN_REPLICA_LIVE) d->is_withheld = !r->deadline_ms && r->since_ms > d->noted_ms;
+        if (!must_serve(s, h, d->chunk)) doubt_remove(h, i);
+    }
 }
 
 /* Adds a node to the counts of Active nodes (by 1), or takes it out of them (by -1). */
@@ -176,8 +201,7 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     if (h->active) h->holds = h->found.holds;
     dsdn_isolation_survey(&h->isolation, n);
     count_downtime(l, s, n, h);
-    for (uint32_t i = h->doubt_cnt; i--;)
-        if (!held_live(s, h->doubts[i].chunk, h->id)) doubt_remove(h, i);
+    survey_doubts(s, h);
     if (dsdn_chunk_find(s, h->sample) == DSDN_NO_ROW) memset(h->sample, 0, 32);
     tally(l, h, 1);
     l->totals.unreachable += dsdn_node_unreachable(h);
@@ -431,7 +455,7 @@ bool dsdn_liveness_next(struct dsdn_liveness *l, const struct dsdn_state *s, str
     *out = (struct dsdn_probe){.size = 0};
     memcpy(out->node, h->id, 32);
     memcpy(out->address, h->address, sizeof out->address);
-    const struct dsdn_row_chunk *k = held_live(s, chunk_to_check(h), h->id);
+    const struct dsdn_row_chunk *k = must_serve(s, h, chunk_to_check(h));
     /* The tree of a chunk of protocol version 1 need not be over blocks. */
     if (!k || (dsdn_zero32(k->content) && k->leaf_size != DSDN_BLOCK)) return true;
     memcpy(out->chunk, k->chunk, 32);

@@ -50,11 +50,12 @@ struct dsdn_probe {
     enum dsdn_decline declines; /* set by the caller with the result */
 };
 
-/* A live replica that failed its last spot check. */
+/* A replica that failed its last spot check. */
 struct dsdn_doubt {
     uint8_t chunk[32];
     uint64_t noted_ms; /* batch time of the first failure */
     uint32_t strikes;
+    bool is_withheld; /* the node has proved it in the log since then, so it has the bytes */
 };
 
 /* A probe that gets no response takes ten seconds or more.  Those that probably will take long share a part of the
@@ -184,6 +185,9 @@ bool dsdn_liveness_unstable(const struct dsdn_liveness *l, const struct dsdn_nod
 
 /* dsdn_liveness_wants_proof is true of a node that should be asked whether it still follows the log. */
 bool dsdn_liveness_wants_proof(const struct dsdn_liveness *l, const struct dsdn_node_health *h);
+
+/* NULL if the node has no such replica, or its chunk is about to go. */
+const struct dsdn_row_replica *dsdn_liveness_replica(const struct dsdn_state *s, const uint8_t chunk[32], const uint8_t node[32]);
 
 /* dsdn_node_bad_replicas counts the replicas whose failure is confirmed. */
 uint32_t dsdn_node_bad_replicas(const struct dsdn_node_health *h);

@@ -149,18 +149,6 @@ uint32_t dsdn_repair_source(const struct dsdn_liveness *l, const struct dsdn_sta
 
 /* ---- questions ---- */
 
-static const struct dsdn_row_replica *replica_of(const struct dsdn_state *s, const uint8_t chunk[32],
-                                                 const uint8_t node[32])
-{
-    uint8_t key[64];
-    memcpy(key, chunk, 32);
-    memcpy(key + 32, node, 32);
-    uint32_t row = dsdn_replica_find(s, key);
-    uint32_t chunk_row = dsdn_chunk_find(s, chunk);
-    if (row == DSDN_NO_ROW || chunk_row == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk_row)) return NULL;
-    return dsdn_replica_at(s, row);
-}
-
 /* Requests a proof, if the rules allow it now.  Not on an outdated network, whose log may take the question for a loss. */
 static void question(struct planning *p, const struct dsdn_row_replica *r)
 {
@@ -179,7 +167,7 @@ static void question_doubts(struct planning *p, const struct dsdn_node_health *h
 {
     for (uint32_t i = 0; i < h->doubt_cnt; i++) {
         const struct dsdn_doubt *d = &h->doubts[i];
-        const struct dsdn_row_replica *r = replica_of(p->state, d->chunk, h->id);
+        const struct dsdn_row_replica *r = dsdn_liveness_replica(p->state, d->chunk, h->id);
         if (r && d->strikes >= DSDN_LIVENESS_STRIKES && (again || r->since_ms <= d->noted_ms)) question(p, r);
     }
 }
@@ -187,7 +175,7 @@ static void question_doubts(struct planning *p, const struct dsdn_node_health *h
 static void question_idle(struct planning *p, const struct dsdn_node_health *h)
 {
     if (!dsdn_liveness_wants_proof(p->liveness, h)) return;
-    const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
+    const struct dsdn_row_replica *r = dsdn_liveness_replica(p->state, h->sample, h->id);
     if (r && !h->doubt_cnt) question(p, r);
 }
 
@@ -203,7 +191,7 @@ static bool unswept(const struct planning *p, const struct dsdn_row_node *n)
 static void question_departed(struct planning *p, struct dsdn_node_health *h)
 {
     if (!h->misses || h->failing_ms < p->liveness->grace_ms) return;
-    const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
+    const struct dsdn_row_replica *r = dsdn_liveness_replica(p->state, h->sample, h->id);
     uint32_t asked = p->questions;
     if (r) question(p, r);
     if (p->questions == asked) memset(h->sample, 0, 32); /* the next survey draws another replica */
@@ -213,7 +201,7 @@ static void question_departed(struct planning *p, struct dsdn_node_health *h)
  * True when the node has let that question expire and has sent no heartbeat since it was asked. */
 static bool silent_in_log(struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
-    const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
+    const struct dsdn_row_replica *r = dsdn_liveness_replica(p->state, h->sample, h->id);
     if (r && r->state == DSDN_REPLICA_LIVE) {
         if (r->since_ms + p->liveness->grace_ms <= p->time_ms) question(p, r);
         return false;

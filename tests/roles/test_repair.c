@@ -458,7 +458,7 @@ static void one_lost_replica_is_found(void **unused)
     assert_int_equal(net.quarantines, 0);
 }
 
-static void the_replicas_of_a_node_that_serves_nothing_are_rebuilt(void **unused)
+static void a_node_that_serves_nothing_is_replaced(void **unused)
 {
     (void)unused;
     network(4, 3, 1);
@@ -471,8 +471,15 @@ static void the_replicas_of_a_node_that_serves_nothing_are_rebuilt(void **unused
     }
     const uint32_t held = live_on(1);
     run(69 * MINUTE); /* the grace period and leave_ms */
-    assert_int_equal(net.copies, held);
+    expect_whole();
     assert_in_range(net.questions, 1, DSDN_LIVENESS_DOUBTS);
+    run(3 * HOUR);
+    assert_int_equal(net.copies, held);
+    assert_int_equal(net.quarantines, 1);
+    net.hosts[1].refuses = false;
+    run(10 * MINUTE);
+    assert_int_equal(node_row(net.w, 1)->status, DSDN_NODE_ACTIVE);
+    expect_whole();
 }
 
 /* ---- nodes that abuse the probes ---- */
@@ -650,7 +657,7 @@ int main(void)
         TEST(one_upload_does_not_start_endless_quarantines),
         TEST(steady_uploads_do_not_either),
         TEST(one_lost_replica_is_found),
-        TEST(the_replicas_of_a_node_that_serves_nothing_are_rebuilt),
+        TEST(a_node_that_serves_nothing_is_replaced),
         TEST(a_node_that_is_up_only_for_its_probes_is_replaced),
         TEST(repeated_partitions_are_not_held_against_the_nodes),
         TEST(silent_nodes_do_not_hold_up_uploads),
