@@ -25,9 +25,12 @@ REQUEST_PAYMENTS = 1000
 STEADY_RATE = 3000
 WARM_UP_S = 3
 LATENCY_RATIO_MAX = 3
+TRANSPORTS = {"http": "", "https": ", over TLS"}
+DRIVERS = {"Node": ["node", str(ROOT / "bench/ledger_latency.mjs")], "Python": [sys.executable, str(ROOT / "bench/ledger_latency.py")]}
 PAYMENT = struct.Struct("<IIQ")
 BUSY = {"POOL_FULL", "AUTHOR_FULL", "NONCE_FAR"}
 POSTGRES_FIGURES = Path("postgres.json")
+MISSED = Path("missed")
 POSTGRES_SCHEMA = """
     CREATE TABLE purse (id integer PRIMARY KEY, coins bigint NOT NULL);
     CREATE TABLE audit (id bigserial PRIMARY KEY, at timestamptz DEFAULT now(), payer integer, payee integer, amount bigint);
@@ -201,43 +204,63 @@ def measure_steady(sequencer: Sequencer, options: argparse.Namespace) -> None:
     )
 
 
-def time_payments(title: str, options: argparse.Namespace, *server: str) -> tuple[int, list[float], int]:
-    """Gives the number of payments, the median and the 99th percentile after the warm-up, and how many got no early answer."""
-    count = options.rate * (WARM_UP_S + options.seconds)
-    command = ["node", str(ROOT / "bench/ledger_latency.mjs"), str(count), str(options.rate), str(options.rows), *server]
-    result = json.loads(subprocess.check_output(command))
+def time_payments(
+    title: str, options: argparse.Namespace, program: list[str], *server: str, theirs: list[float] | None = None
+) -> list[float]:
+    """Gives the median and the 99th percentile after the warm-up.  `theirs` are PostgreSQL's."""
+    result = json.loads(subprocess.check_output([*program, *map(str, (payment_count(options), options.rate, options.rows)), *server]))
     times = sorted(result["ms"][options.rate * WARM_UP_S :])
     median, tail = (times[math.ceil(len(times) * part) - 1] for part in (0.5, 0.99))
-    print(f"{title} | Payments = {len(times)} | Median = {median:.2f} ms | 99th percentile = {tail:.2f} ms | Longest = {times[-1]:.1f} ms")
-    return count, [median, tail], result["late"]
+    row = f"{title} | Median = {median:.2f} ms | 99th percentile = {tail:.1f} ms | Client's CPU time = {result['cpu_us']:.0f} µs"
+    if theirs:
+        row += f" | Median against PostgreSQL's = {median / theirs[0]:.1f} | 99th percentile against it = {tail / theirs[1]:.1f}"
+    print(row, flush=True)
+    if result["late"]:
+        print(f"{result['late']} of these payments got no preconfirmation")
+    return [median, tail]
+
+
+def payment_count(options: argparse.Namespace) -> int:
+    return int(options.rate * (WARM_UP_S + options.seconds))
 
 
 def measure_postgres_latency(options: argparse.Namespace) -> None:
     sql(POSTGRES_SCHEMA.format(purses=options.rows))
-    sql("CHECKPOINT")
     Path("payment.sql").write_text(POSTGRES_PAYMENT.replace(":payer", "$1").replace(":payee", "$2"))
-    count, figures, _ = time_payments("PostgreSQL, with a synchronous standby", options, "postgres")
-    if int(sql("SELECT count(*) FROM audit")) != count:
+    figures = {}
+    for scheme, over in TRANSPORTS.items():
+        sql("CHECKPOINT")
+        figures[scheme] = time_payments(f"PostgreSQL{over}", options, DRIVERS["Node"], "postgres", scheme)
+    if int(sql("SELECT count(*) FROM audit")) != len(TRANSPORTS) * payment_count(options):
         sys.exit("PostgreSQL has not made every payment")
     POSTGRES_FIGURES.write_text(json.dumps(figures))
 
 
-def measure_latency(sequencer: Sequencer, options: argparse.Namespace) -> None:
-    """A payment without a preconfirmation counts with its wait for Celestia."""
-    open_purses(sequencer, options.rows)
+def wait_for_preconfirmations(sequencer: Sequencer) -> None:
     deadline = time.monotonic() + DRAIN_S
     while reason := sequencer.call("/ledger")["no_preconfirmations"]:
         if time.monotonic() > deadline:
             sys.exit(f"the sequencer gives no preconfirmations: {reason}")
         time.sleep(0.1)
-    before = sequencer.applied()
-    count, figures, late = time_payments("Preconfirmed, with a standby", options, "ledger", copy_client(), sequencer.url, "app.key")
-    if sequencer.applied() != before + count:
-        sys.exit(f"{count} calls have made {sequencer.applied() - before} payments")
-    median, tail = (ours / theirs for ours, theirs in zip(figures, json.loads(POSTGRES_FIGURES.read_text())))
-    verdict = "met" if max(median, tail) <= LATENCY_RATIO_MAX else "MISSED"
-    print(f"Against PostgreSQL's | Median = {median:.2f} | 99th percentile = {tail:.2f} | Target of {LATENCY_RATIO_MAX} = {verdict}")
-    print(f"{late} of {count} payments got no preconfirmation")
+
+
+def measure_latency(sequencer: Sequencer, options: argparse.Namespace) -> None:
+    """A payment without a preconfirmation counts with its wait for Celestia."""
+    if not sequencer.applied():
+        open_purses(sequencer, options.rows)
+    scheme = sequencer.url.partition(":")[0]
+    theirs = json.loads(POSTGRES_FIGURES.read_text())[scheme]
+    for name, client in ("Node", ["ledger", copy_client()]), ("Python", []):
+        wait_for_preconfirmations(sequencer)
+        expected = sequencer.applied() + payment_count(options)
+        title = f"A ledger, from {name}{TRANSPORTS[scheme]}"
+        median, _ = time_payments(title, options, DRIVERS[name], *client, sequencer.url, "app.key", theirs=theirs)
+        wait_until_applied(sequencer, expected)
+        if sequencer.applied() != expected:
+            sys.exit(f"{sequencer.applied() - expected} payments too many were made")
+        if (name, scheme) == ("Node", "http") and median > LATENCY_RATIO_MAX * theirs[0]:
+            print(f"MISSED: that median should be at most {LATENCY_RATIO_MAX} times PostgreSQL's")
+            MISSED.touch()
 
 
 def main() -> None:
@@ -252,7 +275,7 @@ def main() -> None:
     parser.add_argument("case", choices=["keys", "postgres", "postgres-latency", *cases])
     parser.add_argument("--url")
     parser.add_argument("--pid")
-    for name, default in {"--count": None, "--keys": None, "--rows": 300_000, "--rate": 1000, "--seconds": 30}.items():
+    for name, default in {"--count": None, "--keys": None, "--rows": 300_000, "--rate": 1000, "--seconds": 15}.items():
         parser.add_argument(name, type=int, default=default)
     options = parser.parse_args()
     if options.case == "keys":

@@ -1,13 +1,14 @@
 // The load of bench/ledger-sequencer --latency: payments on a fixed schedule, to a ledger or to PostgreSQL.
 //
 // Both get the same schedule, and each payment is timed from when it was due, so a pause counts for every payment that it holds up.
-// It prints the milliseconds of each payment as JSON, and how many of them got no preconfirmation.
+// It prints the milliseconds of each payment as JSON, how many of them got no preconfirmation, and its CPU time for each.
 //
 // usage: node ledger_latency.mjs COUNT RATE PURSES ledger CLIENT URL KEY_FILE
-//        node ledger_latency.mjs COUNT RATE PURSES postgres
+//        node ledger_latency.mjs COUNT RATE PURSES postgres http|https     The first is a Unix socket, and the second TLS.
 import {once} from 'node:events';
 import {readFileSync} from 'node:fs';
 import {createConnection} from 'node:net';
+import {connect as connectTls} from 'node:tls';
 import {pathToFileURL} from 'node:url';
 import {Worker, isMainThread, parentPort, workerData} from 'node:worker_threads';
 
@@ -39,9 +40,16 @@ async function ledgerPayer([client, url, keyFile]) {
   };
 }
 
-/** The least of PostgreSQL's protocol, so that no driver's time counts against it.  @returns {Promise<Session>} */
-async function postgresSession() {
-  const socket = createConnection(`${process.env.PGHOST}/.s.PGSQL.5432`);
+async function secureSocket() {
+  const host = '127.0.0.1', socket = createConnection({host, port: Number(process.env.PGPORT), noDelay: true});
+  socket.write(Buffer.from('0000000804d2162f', 'hex')); // SSLRequest
+  if (String(await once(socket, 'data')) !== 'S') throw new Error('PostgreSQL offers no TLS');
+  return connectTls({socket, host});
+}
+
+/** The least of PostgreSQL's protocol, so that no driver's time counts against it.  @param {boolean} isSecure @returns {Promise<Session>} */
+async function postgresSession(isSecure) {
+  const socket = isSecure ? await secureSocket() : createConnection(`${process.env.PGHOST}/.s.PGSQL.${process.env.PGPORT}`);
   sockets.push(socket);
   let unread = Buffer.alloc(0), ready = () => {};
   socket.on('data', (/** @type {Buffer} */ data) => {
@@ -64,9 +72,9 @@ async function postgresSession() {
   return (statement) => request('Q', statement);
 }
 
-/** The statement is in payment.sql.  @returns {Promise<Payer>} */
-async function postgresPayer() {
-  const idle = await Promise.all(Array.from({length: POSTGRES_SESSIONS}, postgresSession));
+/** The statement is in payment.sql.  @param {string[]} parameters @returns {Promise<Payer>} */
+async function postgresPayer([scheme]) {
+  const idle = await Promise.all(Array.from({length: POSTGRES_SESSIONS}, () => postgresSession(scheme === 'https')));
   /** @type {((session: Session) => void)[]} */
   const waiting = [];
   await Promise.all(idle.map((run) => run(`PREPARE pay (integer, integer) AS ${readFileSync('payment.sql', 'utf8')}`)));
@@ -82,8 +90,8 @@ async function postgresPayer() {
 
 async function measure() {
   const [count, rate, purses] = process.argv.slice(2, 5).map(Number), half = Math.floor(purses / 2);
-  const pay = await (process.argv[5] === 'postgres' ? postgresPayer() : ledgerPayer(process.argv.slice(6)));
-  const begunMs = nowMs() + 500;
+  const pay = await (process.argv[5] === 'postgres' ? postgresPayer : ledgerPayer)(process.argv.slice(6));
+  const begunMs = nowMs() + 500, cpu = process.cpuUsage();
   /** @type {Promise<number>[]} */
   const payments = [];
   let late = 0;
@@ -93,8 +101,8 @@ async function measure() {
     return nowMs() - (begunMs + 1000 * number / rate);
   })));
   await once(ticker, 'exit');
-  const ms = await Promise.all(payments);
-  console.log(JSON.stringify({ms, late}));
+  const ms = await Promise.all(payments), {user, system} = process.cpuUsage(cpu);
+  console.log(JSON.stringify({ms, late, cpu_us: (user + system) / count}));
   for (const socket of sockets) socket.destroy();
 }
 
