@@ -11,6 +11,7 @@ client=(timeout $((3 * patience)) node "$notes/client.mjs")
 
 succeeds python3 "$root/scripts/join-ledger-js" --check
 follows_script "${client[@]}"
+succeeds "${client[@]}" http
 
 module 1
 catalogue=v1.so

@@ -1,8 +1,8 @@
 // authors.js: gets each key's nonces, and signs with them.
 //
 // The sequencer hands out nonces (POST /nonce/KEY), so that workers with one key never sign with the same.  That costs a round trip, so
-// `send` counts on by itself while the key has open calls, and the sequencer's answers do not say that it is shared.  Nobody asks ahead,
-// because the sequencer holds back much higher nonces while it waits for one that it has handed out.
+// `send` counts on by itself for a little after each answer that does not call the key shared.  Nobody asks ahead, because the sequencer
+// holds back much higher nonces while it waits for one that it has handed out.
 
 /** @import * as api from '../ledger.js' */
 /** @import {Servers} from './servers.js' */
@@ -15,7 +15,8 @@ import {randomBytes, seal, signatureOf, taggedHash} from './signing.js';
 export const PROMISED_LIFETIME_MS = 86400000;
 const EXPIRY_SPREAD_MS = 1 << 20;
 const LIFETIME_MAX_MS = 1000 * 365 * 86400000; // stands for Infinity, and leaves room for the random part
-const COUNTS_ALONE_MS = 10000;
+const COUNTS_ALONE_MS = 1000;
+const COUNTS_ALONE_MAX = 32; // the sequencer starts a newcomer that far above
 const NONCES_MAX = 16384; // of one request
 const PERMIT_MS = 30 * 60000;
 const hashPermit = taggedHash('dsdn/nonces/1');
@@ -30,8 +31,9 @@ export class Author {
   nonce = 0;
   /** The highest one that is stored, or that a server may have accepted. */
   kept = 0;
-  /** Until then it counts without asking. */
+  /** Until then it counts without asking, up to the nonce `countsTo`. */
   countsUntil = 0;
+  countsTo = 0;
   /** It rises when the transactions that were not accepted are to be signed again, where that is safe. */
   generation = 0;
   /** @type {Wish[]} The first ones are being asked for. */
@@ -46,8 +48,9 @@ export class Author {
     this.publicKey = publicKey;
   }
 
-  get countsAlone() {
-    return !this.wishes.length && performance.now() < this.countsUntil;
+  /** @param {number} count */
+  countsAlone(count) {
+    return !this.wishes.length && this.nonce + count <= this.countsTo && performance.now() < this.countsUntil;
   }
 
   /** @param {number} nonce */
@@ -56,13 +59,14 @@ export class Author {
     this.nonce = Math.max(this.nonce, nonce);
   }
 
-  /** The sequencer has answered a submission.  @param {boolean} isShared */
-  hear(isShared) {
-    if (this.countsUntil) this.countsUntil = isShared ? 0 : performance.now() + COUNTS_ALONE_MS;
+  /** The sequencer knows of this nonce, and of no other client with the key.  @param {number} nonce */
+  countOnFrom(nonce) {
+    this.countsUntil = performance.now() + COUNTS_ALONE_MS;
+    this.countsTo = Math.max(this.countsTo, nonce + COUNTS_ALONE_MAX);
   }
 
   askAgain() {
-    this.countsUntil = 0;
+    this.countsUntil = this.countsTo = 0;
   }
 
   /** Its last call has ended.  Nonces that were only refused must not pile up, or the next ones would be too far from the log's. */
@@ -100,7 +104,7 @@ export class Authors {
   /** The first of `count` nonces in a row.  Calls of one turn share a request, and so do those that come while one is under way.
    * @param {Author} author @param {api.Signer} key @param {{count: number, isStored: boolean, since: number}} wish `since`: when the timeout began. */
   async draw(author, key, {count, isStored, since}) {
-    if (!isStored && author.countsAlone) return (author.nonce += count) - count + 1;
+    if (!isStored && author.countsAlone(count)) return (author.nonce += count) - count + 1;
     /** @type {Wish} */
     const wish = {key, count, isStored, since, ...Promise.withResolvers()};
     if (author.wishes.push(wish) === 1) queueMicrotask(() => this.#fulfil(author));
@@ -115,7 +119,8 @@ export class Authors {
       try {
         const {first, shared} = await this.#ask(author, author.wishes[0], count);
         author.nonce = Math.max(author.nonce, first + count - 1);
-        author.countsUntil = shared ? 0 : performance.now() + COUNTS_ALONE_MS;
+        if (shared) author.askAgain();
+        else author.countOnFrom(author.nonce);
         let next = first;
         for (const wish of author.wishes.splice(0, end)) {
           wish.resolve(next);

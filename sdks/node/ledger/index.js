@@ -247,12 +247,16 @@ async function loadSchema(servers, anyAge = false) {
   return schema;
 }
 
+/** @param {string} url */
+const isPlainUrl = (url) => URL.canParse(url) && !new URL(url).username && !new URL(url).password;
+
 /** @param {string | string[]} urls @param {api.ConnectOptions} [options] */
 async function connect(urls, options) {
   const {genesis, timeout = 120, allowStale} = known(options, ['genesis', 'timeout', 'allowStale']);
   if (genesis !== undefined && typeof genesis !== 'string') throw invalid('genesis', 'must be hex digits');
   const all = [urls].flat().map(String);
   if (!all.length || !all.every((url) => /^https?:\/\//i.test(url))) throw invalid('each URL', 'must begin with http:// or https://');
+  if (!all.every(isPlainUrl)) throw invalid('each URL', 'must be well-formed, and have no user or password');
   if (!(Number.isFinite(timeout) && timeout > 0)) throw invalid('timeout', 'must be a positive number of seconds');
   const servers = new Servers(all, 1000 * timeout, genesis, flag(allowStale, 'allowStale'));
   return new Ledger(servers, await loadSchema(servers, true));

@@ -273,7 +273,7 @@ export class Outbox {
         continue;
       }
       bytes += sizeOf(call);
-      if (needsSignature(call) && !room.has(lane) && !lane.author.countsAlone) nonceRequests++;
+      if (needsSignature(call) && !room.has(lane) && !lane.author.countsAlone(1)) nonceRequests++;
       if (taken.length && (bytes > REQUEST_BYTES_MAX || nonceRequests > NONCE_REQUESTS_MAX)) break;
       room.set(lane, left - 1);
       taken.push(call);
@@ -428,7 +428,9 @@ export class Outbox {
     for (const [lane, areTaken] of lanes) {
       lane.window = areTaken ? Math.min(2 * lane.window, REQUEST_CALLS_MAX) : Math.ceil(lane.window / 2);
       if (areTaken) lane.refusedSince = lane.refusal = null;
-      if (areTaken || shared.includes(lane.author.publicKey)) lane.author.hear(shared.includes(lane.author.publicKey));
+      const {author} = lane;
+      if (shared.includes(author.publicKey)) author.askAgain();
+      else if (areTaken && author.countsUntil) author.countOnFrom(author.kept);
     }
     if (trouble) this.#leave(link, troubleOf(trouble));
     this.#start();
@@ -519,7 +521,7 @@ export class Outbox {
       if (maySign(call) && !call.wasAccepted) return this.#signAgain(call, line); // an accepted one is probably in a batch already
     }
     if (line.waits) return;
-    const mayPass = call.mayBeAccepted ? code !== 'MALFORMED' : SHORTAGES.includes(code) && !isDailyCost(line);
+    const mayPass = call.mayBeAccepted ? code !== 'MALFORMED' : SHORTAGES.includes(code) && !isDailyCost(line) && !isAstray;
     if (!(call.draft || call.wasAnsweredEarly) || !mayPass) return this.#end(call).reject(this.#refused(call, line));
     this.#rest(lane);
     this.#requeue(call);

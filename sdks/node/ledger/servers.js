@@ -34,7 +34,7 @@ export const mayPass = (status) => status >= 500 || status === 429 || status ===
 /** @typedef {Partial<api.Stamp> & {url: string}} Stamp */
 
 /** @param {string} url @param {Reply} response @returns {Stamp} */
-const stampOf = (url, {header}) => Object.assign(JSON.parse(header('x-dsdn-state') ?? '{}'), {url});
+const stampOf = (url, response) => Object.assign(JSON.parse(response.header('x-dsdn-state') ?? '{}'), {url});
 
 /** A rollback lowers `next`, so the height of Celestia says which state is newer.  @param {Stamp} stamp @param {Stamp} [seen] */
 function isBehind({cursor, next, height = 0}, seen) {

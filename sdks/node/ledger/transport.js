@@ -1,7 +1,8 @@
 // transport.js: one HTTP request, and its response as text.  Every request of the client goes through here.
 //
-// A browser has only `fetch`.  In Node that takes seven times the CPU time of node:http, and at a thousand preconfirmations a second there
-// is a request for almost each.  So Node uses that module and its global agent, which keeps the connections.
+// A browser has only `fetch`.  Node uses its own sockets, and leaves redirections and a configured proxy to `fetch`.
+
+import {overSocket} from './sockets.js';
 
 /** @typedef {object} Reply
  * @property {number} status
@@ -14,11 +15,8 @@
 
 /** @typedef {Uint8Array<ArrayBuffer>} Body With one, the request is a POST. */
 
-const GIVEN_UP = 'the request was given up';
-const HEADERS = {'User-Agent': 'dsdn-ledger-js'}; // some firewalls refuse a request without one
-
-/** @param {number} status */
-const isSuccess = (status) => status >= 200 && status < 300;
+const REDIRECTIONS = [301, 302, 303, 307, 308];
+const isNode = globalThis.navigator?.userAgent?.startsWith('Node.js'); // other runtimes imitate only parts of its sockets
 
 /** @param {string} url @param {Body} [body] @returns {Exchange} */
 function overFetch(url, body) {
@@ -31,77 +29,19 @@ function overFetch(url, body) {
     };
     return {status, ok, header: (/** @type {string} */ name) => headers.get(name), read};
   });
-  return {reply, cut: (reason = GIVEN_UP) => controller.abort(new Error(reason))};
+  return {reply, cut: (reason) => controller.abort(new Error(reason))};
 }
 
-/** The stream's own iterator costs several times as much.  @param {import('node:http').IncomingMessage} message @returns {Reply} */
-function replyOf(message) {
-  const {statusCode: status = 0, headers} = message;
-  let text = '', hasEnded = false;
-  /** @type {Error | undefined} */
-  let failure;
-  /** @type {((_?: unknown) => void) | null} */
-  let wake = null;
-  message.setEncoding('utf8').on('data', (more) => {
-    if (text && !wake) message.pause();
-    text += more;
-    wake?.();
-  }).on('end', () => {
-    hasEnded = true;
-    wake?.();
-  }).on('error', (cause) => {
-    failure = cause.message === 'aborted' ? new Error('the response was cut off') : cause;
-    wake?.();
-  });
-  async function read() {
-    while (!text && !hasEnded && !failure) {
-      await new Promise((resolve) => { wake = resolve; });
-      wake = null;
-    }
-    if (!text && failure) throw failure;
-    const all = text;
-    text = '';
-    message.resume();
-    return all || null;
-  }
-  return {status, ok: isSuccess(status), header: (name) => headers[name]?.toString(), read};
-}
-
-/** @param {typeof import('node:http')} http @param {string} url @param {Body} [body] @returns {Exchange} */
-function overNode(http, url, body) {
-  /** @type {Exchange['cut']} */
-  let cut;
-  /** @type {Promise<Reply>} */
-  const reply = new Promise((resolve, reject) => {
-    let hasReply = false;
-    const goOnWith = (/** @type {Exchange} */ other) => {
-      cut = other.cut;
-      resolve(other.reply);
-    };
-    const request = http.request(url, {method: body ? 'POST' : 'GET', headers: HEADERS}, (message) => {
-      hasReply = true;
-      if (message.headers.location && Math.floor(Number(message.statusCode) / 100) === 3) {
-        message.destroy();
-        return goOnWith(overFetch(url, body)); // which follows redirections
-      }
-      cut = (reason = GIVEN_UP) => void (message.complete ? message.resume() : message.destroy(new Error(reason)));
-      resolve(replyOf(message));
-    });
-    cut = (reason = GIVEN_UP) => void request.destroy(new Error(reason));
-    request.on('error', (/** @type {NodeJS.ErrnoException} */ failure) => {
-      if (hasReply) return; // its reader learns of it
-      // A server may close a kept connection at any time, and every request is safe to repeat.
-      if (request.reusedSocket && failure.code === 'ECONNRESET') goOnWith(overNode(http, url, body));
-      else reject(failure.message ? failure : new Error(failure.code));
-    }).end(body);
-  });
-  return {reply, cut: (reason) => cut?.(reason)};
-}
-
-/** @param {string} url @param {Body} [body] */
+/** @param {string} url @param {Body} [body] @returns {Exchange} */
 export function request(url, body) {
-  const http = globalThis.process?.getBuiltinModule?.(/^https:/i.test(url) ? 'node:https' : 'node:http');
-  return http ? overNode(/** @type {typeof import('node:http')} */ (http), url, body) : overFetch(url, body);
+  if (!isNode || /** @type {any} */ (process.getBuiltinModule('node:http').globalAgent).options?.proxyEnv) return overFetch(url, body);
+  let exchange = overSocket(new URL(url), body);
+  const reply = exchange.reply.then((first) => {
+    if (!REDIRECTIONS.includes(first.status)) return first;
+    exchange.cut();
+    return (exchange = overFetch(url, body)).reply;
+  });
+  return {reply, cut: (reason) => exchange.cut(reason)};
 }
 
 /** Null unless the response is JSON.  @param {Reply} reply */

@@ -1,11 +1,11 @@
-// The JavaScript client of a ledger.  Usage: node client.mjs node|browser|scripted LEDGER_URL
+// The JavaScript client of a ledger.  Usage: node client.mjs node|browser|scripted|http LEDGER_URL
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
-import {subscribe} from 'node:diagnostics_channel';
 import {once} from 'node:events';
 import {readFileSync} from 'node:fs';
 import {createServer} from 'node:http';
 import {createRequire} from 'node:module';
+import net from 'node:net';
 
 const [mode, url] = process.argv.slice(2);
 const samples = readFileSync(new URL('samples.json', import.meta.url), 'utf8');
@@ -77,7 +77,22 @@ const written = (topic, add = 1) => ({type: 'Written', payload: {topic, number: 
 const erased = (topic) => ({type: 'Erased', payload: {topic, number: 0}});
 
 const requests = [];
-subscribe('http.client.request.start', ({request}) => requests.push(request));
+
+async function listen(serve) {
+  const server = net.createServer({noDelay: true}, (socket) => serve(socket.on('error', () => {}).unref()));
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return `http://127.0.0.1:${server.address().port}`;
+}
+
+/** A proxy that notes each request. */
+function watch(socket) {
+  const server = net.connect({host: '127.0.0.1', port: new URL(url).port, noDelay: true}).on('error', () => {}).unref();
+  socket.on('close', () => server.destroy()).pipe(server).pipe(socket);
+  socket.on('data', (bytes) => {
+    const [, path] = /^(?:GET|POST) (\S+) HTTP/.exec(bytes.toString('latin1')) ?? [];
+    if (path) requests.push({path, socket});
+  });
+}
 
 /** The server gives no preconfirmations. */
 async function waitsForCelestia(ledger, key) {
@@ -120,9 +135,20 @@ async function keepsOrder(ledger, key) {
 async function sharesRequests(ledger, key) {
   requests.length = 0;
   await Promise.all(Array.from({length: 1500}, () => ledger.send(key, written('crowd'))));
-  assert.equal(requests.filter(({method, path}) => method === 'POST' && path.includes('/nonce/')).length, 1);
+  assert.deepEqual(requests.flatMap(({path}) => /\/nonce\/.*count=(\d+)/.exec(path)?.[1] ?? []), ['1024', '476']);
   assert.ok(requests.length <= 10, `${requests.length} requests`);
   assert.equal((await ledger.row('note', ['crowd', 0])).count, '1500');
+}
+
+/** Workers with one key never sign with the same nonce. */
+async function sharesKey(_, key) {
+  let signatures = 0;
+  const counted = {publicKey: key.publicKey, sign: (digest) => (signatures++, key.sign(digest))};
+  const workers = await Promise.all(Array.from({length: 4}, () => connect(url)));
+  const stored = await Promise.all(workers.flatMap((worker) => [1, 2, 3].map(async () => [worker, await worker.prepare(counted, written('shared'))])));
+  await Promise.all(stored.map(([worker, transaction]) => worker.submit(transaction)));
+  await Promise.all(workers.flatMap((worker) => [1, 2, 3].map(() => worker.send(counted, written('shared')))));
+  assert.deepEqual([(await workers[0].row('note', ['shared', 0])).count, signatures], ['24', 24 + workers.length]); // each signs a permit too
 }
 
 /** `idle` falls behind, and must neither hold up the others nor lose a message. */
@@ -148,8 +174,8 @@ async function sharesStream(ledger, key) {
 
 async function inNode() {
   assert.deepEqual(await tour(localModule, url, 'a/b %41+&é', samples), expected);
-  const ledger = await connect(url);
-  for (const part of [refusesMistakes, countsEventsSinglyIfAsked, waitsForCelestia, keepsOrder, sharesRequests, sharesStream]) await part(ledger, await Key.generate());
+  const ledger = await connect(await listen(watch));
+  for (const part of [refusesMistakes, countsEventsSinglyIfAsked, waitsForCelestia, keepsOrder, sharesRequests, sharesKey, sharesStream]) await part(ledger, await Key.generate());
 }
 
 /** The page has another origin than the sequencer. */
@@ -239,4 +265,31 @@ async function hashesReferences() {
   await assert.rejects(sign({publicKey: key.publicKey, sign: (digest) => other.sign(digest)}, 'a'), {code: 'INVALID', message: /not a plain/});
 }
 
-await {node: inNode, browser: inBrowser, scripted}[mode]();
+/** Every form in which a proxy may pass an answer on.  Each comes a byte at a time. */
+async function http() {
+  const genesis = '00'.repeat(32), row = {v: 'é€'}, body = Buffer.from(JSON.stringify({genesis, events: [], row})).toString('latin1');
+  const head = `content-TYPE:application/json\r\nx-dsdn-state: ${JSON.stringify({api: 2, genesis})}\r\n`;
+  const whole = `HTTP/1.1 200 OK\r\n${head}Content-Length: ${body.length}\r\n\r\n${body}`;
+  const chunks = `${[...body].map((byte) => `1;a=b\r\n${byte}\r\n`).join('')}0\r\nTrailer: x\r\n\r\n`;
+  const forms = { // the response, and whether the server then closes the connection
+    whole: [whole], chunked: [`HTTP/1.1 200 OK\r\n${head}Transfer-Encoding: chunked\r\n\r\n${chunks}`], hinted: [`HTTP/1.1 103 Early\r\n\r\n${whole}`],
+    open: [`HTTP/1.0 200\r\n${head}\r\n${body}`, true], moved: ['HTTP/1.1 307 Moved\r\nLocation: /row/whole\r\nContent-Length: 0\r\n\r\n'],
+    short: [whole.slice(0, -1), true], garbled: ['SSH-2.0\r\n'], negative: [whole.replace('Length: ', 'Length: -')],
+  };
+  const sockets = [];
+  const address = await listen((socket) => sockets.push(socket.on('data', async (request) => {
+    const name = /^GET \/row\/(\w+)/.exec(request)?.[1], [response, closes] = forms[name] ?? forms.whole;
+    if (name === 'expired' && socket.bytesWritten) return socket.end();
+    for (const byte of response) await new Promise((resolve) => socket.write(byte, 'latin1', () => setImmediate(resolve)));
+    if (closes) socket.end();
+  })));
+  const ledger = await connect(address);
+  for (const name of ['whole', 'chunked', 'hinted', 'whole']) assert.deepEqual(await ledger.row(name, 1), row, name);
+  assert.equal(sockets.length, 1);
+  for (const name of ['expired', 'open', 'moved']) assert.deepEqual(await ledger.row(name, 1), row, name);
+  const hasty = await connect(address, {timeout: 2}).catch(() => ledger);
+  await Promise.all(['short', 'garbled', 'negative'].map((name) => assert.rejects(hasty.row(name, 1), {code: 'UNAVAILABLE'}, name)));
+  for (const wrong of ['http://', `http://user:secret@${address.slice(7)}`]) await assert.rejects(connect(wrong), {code: 'INVALID'});
+}
+
+await {node: inNode, browser: inBrowser, scripted, http}[mode]();

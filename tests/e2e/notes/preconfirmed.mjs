@@ -1,6 +1,8 @@
 // Preconfirmations in the JavaScript client.  Usage: node preconfirmed.mjs lies|kept|lapsed URL
 import assert from 'node:assert/strict';
+import {once} from 'node:events';
 import {existsSync, readFileSync} from 'node:fs';
+import net from 'node:net';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {Key, connect} from '../../../sdks/node/ledger.js';
 
@@ -49,8 +51,29 @@ async function lies() {
   for (const vector of [...invalid, {}]) await assert.rejects(confirm(0, vector), {code: 'BAD_PRECONFIRMATION'}, vector.name);
 }
 
+/** A proxy holds back three requests, and passes them on in reverse.  The client must have made all, and their order must hold. */
+async function overlaps() {
+  const held = [];
+  const proxy = net.createServer((socket) => {
+    const server = net.connect(new URL(url).port, '127.0.0.1').on('error', () => {}).unref();
+    server.pipe(socket.on('error', () => {}).unref());
+    socket.on('data', (bytes) => (held.length < 3 && bytes.includes('&join=') ? held.push(() => server.write(bytes)) : server.write(bytes)));
+  });
+  await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
+  const ledger = await connect(`http://127.0.0.1:${proxy.address().port}`, {timeout}), own = await Key.generate();
+  const send = () => ledger.send(own, {type: 'Written', payload: {topic: 'js overlap', number: 0, add: 1}}, early), calls = [await send()];
+  while (held.length < 3) {
+    if (calls.length === held.length + 1) calls.push(send());
+    await sleep(5);
+  }
+  for (const pass of held.toReversed()) await sleep(20, pass());
+  const places = (await Promise.all(calls)).map(({preconfirmation: {sequence, bundle}}) => 1e6 * sequence + bundle);
+  assert.deepEqual(places, places.toSorted((a, b) => a - b));
+}
+
 /** Celestia takes no batch until this has printed "promised". */
 async function kept() {
+  await overlaps();
   const ledger = await connect(url, {timeout}), other = await connect(url, {timeout});
   const patient = ledger.send(key, written());
   const sent = await ledger.send(key, written(10), early);
