@@ -3,7 +3,9 @@
 import json
 import math
 import os
+import socket
 import sys
+import threading
 import time
 import urllib.error
 import urllib.request
@@ -11,10 +13,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from http.client import HTTPConnection
 from pathlib import Path
+from types import SimpleNamespace
 from unittest import mock
 from urllib.parse import quote
 
 import rival
+from dsdn._ledger_connections import Connections
 from dsdn.ledger import Key, LedgerError, connect
 
 url = sys.argv[2]
@@ -93,14 +97,20 @@ def one_key_in_two_programs():
 
 @contextmanager
 def requests_made():
-    """Gives a list that gets the URL and the response of each request."""
-    made, plain_open = [], urllib.request.OpenerDirector.open
+    """Gives a list that gets the `url` and the `response` of each request."""
+    made, plain_request = [], Connections.request
 
-    def noting(opener, request, **options):
-        made.append((request.full_url, plain_open(opener, request, **options)))
-        return made[-1][1]
+    def noting(connections, asked, *arguments):
+        exchange, note = plain_request(connections, asked, *arguments), SimpleNamespace(url=asked, response=None)
+        made.append(note)
 
-    with mock.patch("urllib.request.OpenerDirector.open", noting):
+        def response():
+            note.response = exchange.response()
+            return note.response
+
+        return SimpleNamespace(response=response)
+
+    with mock.patch.object(Connections, "request", noting):
         yield made
 
 
@@ -110,6 +120,7 @@ def stored_transactions():
     loser = ledger.sign(payer, written("stored", add=100), nonce=1)
     sent = ledger.submit(stored)
     assert sent.id == stored.id and connect(url).submit(stored.bytes.hex()) == ledger.submit(memoryview(stored.bytes)) == sent
+    assert ledger.submit(f"{stored.bytes.hex()}\n") == ledger.submit({"id": stored.id, "bytes": stored.bytes.hex()}) == sent
     assert [fails("NO_NOTE", ledger.submit, spoilt).outcome for _ in range(2)] == ["rejected"] * 2
     assert fails("NEVER", ledger.submit, loser).outcome == "never"
     fails("NEVER", ledger.submit, ledger.sign(payer, written("stored"), nonce=3, valid_until=1))
@@ -146,7 +157,8 @@ def calls_share_requests():
         calls = [ledger.send_async(payer, written("crowd")) for _ in range(300)]
         calling_s = time.monotonic() - begun
         assert len({call.result().id for call in calls}) == 300
-    assert sum("/nonce/" in asked for asked, _ in made) == 1 and len(made) <= 10 + calling_s / 0.01, made
+    submissions = sum("/transactions" in each.url for each in made)
+    assert sum("?count=" in each.url for each in made) <= submissions and len(made) <= 10 + calling_s / 0.01, made
     child = os.fork() or os._exit(not ledger.send(payer, written("crowd")))
     assert os.waitpid(child, 0)[1] == 0 and ledger.row("note", ["crowd", 0])["count"] == "301"
 
@@ -186,7 +198,7 @@ def selections_share_a_stream():
         idle.close()
         ledger.send(key, [written(topic) for topic in topics])
         assert all(next(watcher) for watcher in watchers)
-    assert sum("/changes" in asked and not response.closed for asked, response in made) == 1
+    assert sum("/changes" in each.url and not each.response.closed for each in made) == 1
 
 
 def waits_for_celestia():
@@ -327,7 +339,57 @@ def busy():
         list(pool.map(write, range(4)))
 
 
+def references_agree():
+    """With the other clients, whatever holds the key."""
+    vectors, event = json.loads((Path(__file__).parents[2] / "references.json").read_text()), {"type": "E", "payload": {}}
+    for vector in vectors["hashes"]:
+        client, own = connect(f"{url}/genesis/{vector['genesis']}"), Key.from_seed(vector["seed"])
+        for signer in SimpleNamespace(public_key=bytes.fromhex(own.public_key), sign=own.sign), own:
+            assert client.sign(signer, event, nonce=1, reference=vector["text"]).bytes.hex().endswith("3a000120" + vector["hash"]), vector
+    for text in *vectors["refused"], 7, b"invoice", "\ud800":
+        fails("INVALID", client.sign, key, event, nonce=1, reference=text)
+    fails("INVALID", client.sign, key, event | {"reference": "invoice"}, nonce=1)
+    signatures = iter([key.sign, Key.generate().sign])
+    for sign in (lambda digest: next(signatures)(digest)), Key.generate().sign, lambda _: b"short":
+        fails("INVALID", client.sign, SimpleNamespace(public_key=key.public_key, sign=sign), event, nonce=1, reference="invoice")
+
+
+def forms_of_http():
+    """A proxy that the environment names redirects, answers in other forms than a ledger's server, and is cut off."""
+    state = f"x-dsdn-state: {json.dumps({'api': 2, 'genesis': ledger.schema['genesis']})}\r\n"
+    schema, row, requests = json.dumps(ledger.schema), '{"row":{"v":"good"}}', []
+    connections = [
+        ["HTTP/1.1 308 Moved\r\nLocation: /new/schema\r\nContent-Length: 0\r\n\r\n"],
+        [
+            f"HTTP/1.1 103 Early\r\n\r\nHTTP/1.1 200 OK\r\n{state}CONTENT-LENGTH: {len(schema)}\r\n\r\n{schema}",
+            f"HTTP/1.1 200 OK\r\n{state}Transfer-Encoding: chunked\r\n\r\n3;a=b\r\n{row[:3]}\r\n11\r\n{row[3:]}\r\n0\r\nA: b\r\n\r\n",
+            f'HTTP/1.1 200 OK\r\n{state}Content-Length: 99\r\n\r\n{{"row":null}}',
+        ],
+        [f'HTTP/1.1 200 OK\r\n{state}Transfer-Encoding: chunked\r\n\r\nc\r\n{{"row":null}}\r\n'],
+        ["SSH-2.0\r\n\r\n"],
+        [f"HTTP/1.0 200 OK\r\n{state}\r\n{row}"],
+    ]
+
+    def serve():
+        for responses in connections:
+            with proxy.accept()[0] as peer:
+                peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                for response in responses:
+                    requests.append(peer.recv(9999).decode())
+                    for byte in response.encode():
+                        peer.sendall(bytes([byte]))
+
+    with socket.create_server(("127.0.0.1", 0)) as proxy:
+        threading.Thread(target=serve, daemon=True).start()
+        with mock.patch.dict(os.environ, http_proxy=f"user:p%40ss@127.0.0.1:{proxy.getsockname()[1]}", no_proxy=""):
+            client = connect(url, timeout=patience)
+            assert client.row("t", 1) == client.row("t", 1) == {"v": "good"}
+    assert requests[1].startswith(f"GET {url}/new/schema ") and "Proxy-Authorization: Basic dXNlcjpwQHNz\r\n" in requests[1]
+
+
 def scripted():
+    references_agree()
+    forms_of_http()
     watcher = ledger.watch("t")
     assert [[row["v"] for row in next(watcher)] for _ in range(4)] == [["a2", "b2"], ["b2"], ["rolled back"], ["gone"]]
     event = {"type": "E", "payload": {}}
@@ -366,6 +428,11 @@ def scripted():
 
     assert connect([url + "/silent", url + "/f"], timeout=60).row("t", 1) == good
     assert connect([url + "/standby", url + "/f"], **patient).send(key, event).sequence == 2
+
+    repeating = connect(url + "/g")
+    assert [repeating.send(key, event).repeated for _ in range(2)] == [False, False]
+    fails("UNSUPPORTED", repeating.sign, key, event, nonce=1, reference="invoice")
+    assert repeating.send(key, event, reference="invoice").repeated
 
 
 parts = sending, first, restarted, busy, scripted

@@ -3,10 +3,13 @@
 import json
 import os
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
+from dsdn._ledger_connections import Exchange
 from dsdn.ledger import Key, LedgerError, connect
 
 part, url = sys.argv[1:]
@@ -29,12 +32,16 @@ def fails(code, function, *arguments, **options):
 
 
 def lies():
-    def send(lie, ledger=None):
-        return (ledger or connect(f"{url}/{lie}", timeout=patience)).send(key, {"type": "E", "payload": {}}, **EARLY)
+    def send(lie, ledger=None, **options):
+        return (ledger or connect(f"{url}/{lie}", timeout=patience)).send(key, {"type": "E", "payload": {}}, **EARLY, **options)
 
     for lie in "ledger", "transaction", "events", "stranger", "epoch", "signature", "member":
         error = fails("BAD_PRECONFIRMATION", send, lie)
         assert (error.outcome, error.preconfirmation, error.transaction.id) == ("unknown", None, error.id)
+    repetition = send("repeated", reference="invoice")
+    assert repetition.repeated and repetition.preconfirmation["transaction"] != repetition.id == repetition.transaction.id
+    fails("BAD_PRECONFIRMATION", send, "other-events", reference="invoice")
+    fails("BAD_PRECONFIRMATION", send, "unreferenced")
     assert [send(lie).state for lie in ("replaced", "version")] == ["included"] * 2
     assert fails("CONFLICT", send, "rejected").state == "preconfirmed"  # although the line says otherwise
 
@@ -62,9 +69,31 @@ def lies():
         fails("BAD_PRECONFIRMATION", connect(f"{url}/vector/0").confirm, vector.get("preconfirmation"))
 
 
+def requests_overlap(ledger):
+    """Three requests leave while no response is read, and their transactions keep their order."""
+    payment = {"type": "Written", "payload": {"topic": "py overlap", "number": 0, "add": 1}}
+    stored = [ledger.prepare(key, payment) for _ in range(4)]
+    ledger.submit(stored[0], **EARLY)
+    has_left, may_read, plain_response, calls = threading.Semaphore(0), threading.Event(), Exchange.response, []
+
+    def response(exchange):
+        has_left.release()
+        may_read.wait()
+        return plain_response(exchange)
+
+    with mock.patch.object(Exchange, "response", response):
+        for transaction in stored[1:]:
+            calls.append(ledger.submit_async(transaction, **EARLY))
+            assert has_left.acquire(timeout=patience)
+        may_read.set()
+    places = [(call.result().sequence, call.result().preconfirmation["bundle"]) for call in calls]
+    assert places == sorted(places)
+
+
 def kept():
     """Celestia takes no batch until this has printed "promised"."""
     ledger, other = connect(url, timeout=patience), connect(url, timeout=patience)
+    requests_overlap(ledger)
     patient = ledger.send_async(key, written())
     id, sequence = sent = ledger.send(key, written(10), **EARLY)
     assert (sent.state, sent.preconfirmation["transaction"], sent.transaction.id) == ("preconfirmed", id, id)
@@ -83,9 +112,12 @@ def kept():
     fails("INVALID", ledger.submit, stored, wait=True)
     fails("INVALID", ledger.page, "note", state="final")
 
-    copy = json.loads(json.dumps(sent.preconfirmation))
+    copy = json.loads(json.dumps(sent))
     with ThreadPoolExecutor(2) as threads:
-        answers = [*(threads.submit(client.confirm, copy) for client in (ledger, other)), ledger.submit_async(sent.transaction)]
+        answers = [
+            *(threads.submit(client.confirm, copy["preconfirmation"]) for client in (ledger, other)),
+            ledger.submit_async(copy["transaction"]),
+        ]
         print("promised", flush=True)
         assert [(*answer.result(), answer.result().state) for answer in answers] == [(id, sequence, "included")] * 3
     failure = fails("NO_NOTE", other.confirm, rejected.preconfirmation)
