@@ -1,5 +1,6 @@
 #include "audit/heights/compare.h"
 
+#include "audit/derive/signed_again.h"
 #include "audit/options.h"
 #include "log/archive/in_place.h"
 
@@ -26,15 +27,26 @@ static bool read_next(struct comparison *c, struct dsdn_record *record)
     return !rc;
 }
 
-static void compare(struct comparison *c, const struct dsdn_batch *batch)
+static bool is_same_batch(const struct dsdn_record *record, const struct dsdn_batch *batch)
+{
+    struct dsdn_batch copy = *batch;
+    if (record->len != batch->len) return false;
+    copy.signature = record->batch + DSDN_HEADER_LEN;
+    return memcmp(record->batch, batch->bytes, DSDN_HEADER_LEN) == 0 &&
+           memcmp(record->batch + DSDN_BATCH_FIXED_LEN, batch->body, batch->header.body_len) == 0 && is_signed_alike(&copy, batch->signature);
+}
+
+/* Returns whether the source has the very same bytes. */
+static bool compare(struct comparison *c, const struct dsdn_batch *batch)
 {
     struct dsdn_record record;
     struct dsdn_header stored;
     uint64_t sequence = batch->header.sequence;
-    if (!go_back(c, sequence) || sequence < c->source->first || !read_next(c, &record)) return;
-    if (record.len == batch->len && memcmp(record.batch, batch->bytes, record.len) == 0) {
-        c->equal_end += !verified_add(&c->verified, sequence, batch->hash, &c->fault);
-        return;
+    if (!go_back(c, sequence) || sequence < c->source->first || !read_next(c, &record)) return false;
+    if (is_same_batch(&record, batch)) {
+        if (verified_add(&c->verified, sequence, batch->hash, &c->fault)) return false;
+        c->equal_end++;
+        return memcmp(record.batch + DSDN_HEADER_LEN, batch->signature, DSDN_SIGNATURE_LEN) == 0;
     }
     c->differs = true;
     c->takeover = !dsdn_header_decode(record.batch, record.len, &stored, NULL) &&
@@ -42,6 +54,7 @@ static void compare(struct comparison *c, const struct dsdn_batch *batch)
     (void)dsdn_fail_at(&c->fault, DSDN_E_CHAIN, record.file, record.offset,
                        "the batch differs from the canonical batch on Celestia");
     dsdn_error_in(&c->fault, sequence);
+    return false;
 }
 
 static void opening(struct watcher *w, const struct dsdn_genesis *genesis,
@@ -69,7 +82,7 @@ static void opened(struct watcher *w, struct dsdn_engine *engine)
 static void applied(struct watcher *w, struct dsdn_engine *engine, const struct dsdn_prepared *batch)
 {
     struct comparison *c = (struct comparison *)w;
-    if (!c->compared) compare(c, &batch->batch);
+    if (!c->compared) (void)compare(c, &batch->batch);
     c->compared = false;
     if (c->spills && batch->batch.header.sequence >= c->equal_end && !c->lost.code)
         (void)spill_put(&c->spill, batch->batch.header.sequence,
@@ -80,9 +93,8 @@ static void applied(struct watcher *w, struct dsdn_engine *engine, const struct 
 static bool has_batch(void *self, const struct dsdn_batch *batch)
 {
     struct comparison *c = self;
-    compare(c, batch);
     c->compared = true;
-    return batch->header.sequence >= c->source->first && batch->header.sequence < c->equal_end;
+    return compare(c, batch);
 }
 
 static int read_again(void *self, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record,

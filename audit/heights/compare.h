@@ -1,4 +1,4 @@
-/* compare.h: the batches of an archive or a log directory, byte for byte against those that a follower chooses. */
+/* compare.h: the batches of an archive or a log directory, against those that a follower chooses. */
 #ifndef DSDN_AUDIT_HEIGHTS_COMPARE_H
 #define DSDN_AUDIT_HEIGHTS_COMPARE_H
 

@@ -11,6 +11,7 @@
 #include "audit/audit.h"
 #include "audit/check/scan.h"
 #include "audit/derive/celestia.h"
+#include "audit/derive/signed_again.h"
 #include "audit/heights/proof_source.h"
 #include "audit/decide/words.h"
 #include "audit/tell/members.h"
@@ -28,8 +29,8 @@ enum { SETS_MAX = 4096 };
 
 /* A batch, and its lowest place on the primary. */
 struct placed {
-    uint8_t hash[32], whole[32], publisher[32]; /* whole: SHA-256 of all its bytes */
-    uint64_t height;                            /* DSDN_HEIGHT_NONE: none yet */
+    uint8_t hash[32], publisher[32], signature[DSDN_SIGNATURE_LEN];
+    uint64_t height; /* DSDN_HEIGHT_NONE: none yet */
     uint32_t index;
     bool certified, emergency; /* it stands there with a certificate; of the emergency store */
 };
@@ -140,7 +141,7 @@ static int read_batches(struct outage *o, struct dsdn_error *error)
         *p = (struct placed){.height = DSDN_HEIGHT_NONE};
         memcpy(p->hash, b->hash, 32);
         memcpy(p->publisher, b->header.publisher, 32);
-        dsdn_sha256(b->bytes, b->len, p->whole);
+        memcpy(p->signature, b->signature, sizeof p->signature);
     }
     scan_close(&scan);
     return rc;
@@ -174,8 +175,8 @@ static int place(struct outage *o, uint64_t height, const struct dsdn_da_blob *b
                   (unsigned long long)height, wrapped ? "certified" : "signed by the same sequencer");
         return dsdn_error_in(error, b.header.sequence), DSDN_E_EQUIVOCATION;
     }
-    dsdn_sha256(b.bytes, b.len, digest);
-    if (!dsdn_equal32(digest, p->whole)) return DSDN_OK;
+    dsdn_body_hash(b.body, b.header.body_len, digest);
+    if (!dsdn_equal32(digest, b.header.body_hash) || !is_signed_alike(&b, p->signature)) return DSDN_OK;
     if (p->height == DSDN_HEIGHT_NONE) {
         p->height = height;
         p->index = blob->index;

@@ -2,6 +2,7 @@
 #include "tests/support/proof_chain.h"
 
 #include "tests/audit/commands/rig.h"
+#include "tests/support/sign_randomly.h"
 
 #include "services/host/p2p/proof_files.h"
 #include "statemachine/follow.h"
@@ -461,6 +462,20 @@ static void batches_beyond_the_proofs_count_only_if_signatures_are_enough(void *
     has_number("unproven.from", 7);
 }
 
+static void a_batch_that_was_signed_again_is_the_same_batch(void **state)
+{
+    const struct dsdn_sign_key authority = key_of(200);
+    (void)state;
+    open_network((struct history){.failover = 7, .lost = 2}); /* whose rollback reads earlier batches again */
+    for (unsigned s = 1; s < 7; s++) sign_batch_again(&authority, net.batches[s].bytes);
+    write_archive("archive", (struct kept){0});
+    assert_int_equal(both_ways(audit_replay, ARCHIVE(.quiet = true)), DSDN_OK);
+    is_canonical();
+    write_directory((struct kept){0});
+    succeeds(audit_replay, DIRECTORY(.quiet = true));
+    is_canonical();
+}
+
 static void a_directory_fails_if_it_contradicts_its_proofs(void **state)
 {
     (void)state;
@@ -530,6 +545,7 @@ int main(void)
         cmocka_unit_test(faults_are_those_of_a_replay),
         cmocka_unit_test(a_directory_of_the_named_network_is_canonical),
         cmocka_unit_test(batches_beyond_the_proofs_count_only_if_signatures_are_enough),
+        cmocka_unit_test(a_batch_that_was_signed_again_is_the_same_batch),
         cmocka_unit_test(a_directory_fails_if_it_contradicts_its_proofs),
         cmocka_unit_test(an_export_has_the_proofs_of_the_directory),
         cmocka_unit_test(no_temporary_file_is_left),

@@ -1,6 +1,7 @@
 /* `dsdn-replay outage`: when a file proves that the primary has all that was certified, and when it does not.
  * Archive, batches and certificates are real; the heights are taken for proven (test_celestia_audit). */
 #include "tests/support/follow_util.h"
+#include "tests/support/sign_randomly.h"
 
 #include "sinks/audit/quorum_set.h"
 #include "audit/derive/celestia.h"
@@ -110,6 +111,7 @@ static void post(int node, int set, unsigned who, size_t spoil)
  * 1
  *     -  nothing       w  with one that too few signed         f  with a false one of the store
  *     x  bare, with another body                               s  bare, with a false signature
+ *     a  q, with another valid signature
  *     B  b, then q     Q  q, then e                            E  e, then q     P  q, then b
  *     r  b and a rival of the same key    R  b and a certified rival    o  b, and rivals that nobody vouches
  * for t  a takeover    n  bare, of another key                 d  bare; it declares set 1 */
@@ -128,7 +130,8 @@ static void tell(const char *story)
         net_block(&net, net.now + 1);
         if (strchr("bBrRond", c)) post(node, BARE, 0, 0);
         if (strchr("eE", c)) post(node, STORE, 1, 0);
-        if (strchr("qBQEPt", c)) post(node, 0, 5, 0);
+        if (strchr("qaBQEPt", c)) post(node, 0, 5, 0);
+        if (c == 'a') sign_batch_again(&net.authority, net.nodes[node].bytes);
         if (c == 'P') post(node, BARE, 0, 0);
         if (c == 'Q' || c == 'f') post(node, STORE, 1, c == 'f' ? len + 1 : 0);
         if (c == '1' || c == 'w') post(node, c == '1', 1, 0);
@@ -198,6 +201,7 @@ static void verdicts(void **state)
         unsigned first_seq, last_seq, quorum, emergency, pending;
     } rows[] = {
         {"bqb", 0, 0, 0, 1, 1, 1, 0, 0},
+        {"bab", 0, 0, 0, 1, 1, 1, 0, 0},
         {"qb", 0, 0, 0, 0, 0, 1, 0, 0}, /* nothing stands before batch 0 */
         {"bbqeqbq", 1, 6, 0, 2, 4, 2, 1, 0},
         {"bBQEo", 0, 0, 0, 1, 3, 2, 1, 0},

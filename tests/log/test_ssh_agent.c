@@ -2,7 +2,7 @@
 #include "log/batch.h"
 #include "log/key_file.h"
 #include "log/ssh_agent.h"
-#include "log/schnorr/scalar.h"
+#include "tests/support/sign_randomly.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,23 +25,6 @@ static struct sockaddr_un address = {.sun_family = AF_UNIX};
 
 #define BLOB(len) "\0\0\0\x0b" "ssh-ed25519" "\0\0\0" len
 
-/* A valid signature whose nonce is not that of RFC 8032. */
-static void sign_randomly(uint8_t signature[64], const uint8_t *message, size_t len)
-{
-    crypto_hash_sha512_state hash;
-    uint8_t nonce[32], own[64], *s = signature + 32;
-    crypto_core_ed25519_scalar_random(nonce);
-    (void)crypto_scalarmult_ed25519_base_noclamp(signature, nonce);
-    crypto_hash_sha512_init(&hash);
-    crypto_hash_sha512_update(&hash, signature, 32);
-    crypto_hash_sha512_update(&hash, held.public_key, 32);
-    crypto_hash_sha512_update(&hash, message, len);
-    scalar_of_hash(&hash, s);
-    scalar_of_key(&held, own);
-    crypto_core_ed25519_scalar_mul(s, s, own);
-    crypto_core_ed25519_scalar_add(s, s, nonce);
-}
-
 static void respond(int fd, const uint8_t *request, size_t len, enum fault fault)
 {
     enum { AT_MESSAGE = 60, FLAGS_LEN = 4 };
@@ -58,7 +41,7 @@ static void respond(int fd, const uint8_t *request, size_t len, enum fault fault
     } else {
         crypto_sign_detached(signature + 28, NULL, request + AT_MESSAGE, len - AT_MESSAGE - FLAGS_LEN, held.secret);
         if (fault == RANDOMIZED)
-            sign_randomly(signature + 28, request + AT_MESSAGE, len - AT_MESSAGE - FLAGS_LEN);
+            sign_randomly(&held, signature + 28, request + AT_MESSAGE, len - AT_MESSAGE - FLAGS_LEN);
         signature[40] ^= fault == WRONG_SIGNATURE;
         (void)send(fd, signature, sizeof signature, MSG_NOSIGNAL);
     }
