@@ -62,6 +62,8 @@ DSDN_BUILT_IN(dsdn_rules_published)
 DSDN_BUILT_IN(dsdn_sequencer_changed)
 DSDN_BUILT_IN(dsdn_atomic)
 DSDN_BUILT_IN(dsdn_strict_announced)
+DSDN_BUILT_IN(dsdn_reference_given)
+DSDN_BUILT_IN(dsdn_references_adopted)
 
 #define DSDN_TABLE_NUMBER(name) DSDN_OWN(_TABLE_, name)
 #include "statemachine/declare_reducers.h"

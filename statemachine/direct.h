@@ -27,6 +27,7 @@ struct dsdn_direct {
     uint64_t nonce, valid_until;
     uint64_t since;                 /* protocol version that enables all its events */
     uint8_t author[32], digest[32]; /* digest: SHA-256 of the bundle */
+    uint8_t reference[32];          /* the key of its row (references.h); zero: it would use up none */
     uint8_t *bundle;                /* len - DSDN_DIRECT_PREFIX bytes, owned; NULL: not kept */
 };
 

@@ -10,6 +10,7 @@
 #define DSDN_RULES_NUMBER(version) ((uint16_t)((version) >> 16))
 
 #define DSDN_TYPE_CHECKPOINT_DECLARED 0x0003
+#define DSDN_TYPE_REFERENCES_ADOPTED  0x0039 /* 0x003A is in log/reference.h */
 #define DSDN_TYPE_STRICT_ANNOUNCED    0x003B
 #define DSDN_TYPE_ATOMIC              0x003C
 #define DSDN_TYPE_SEQUENCER_CHANGED   0x003D
@@ -17,7 +18,7 @@
 #define DSDN_TYPE_RULES_ADOPTED       0x003F
 
 /* The numbers of a ledger's first own event and table. */
-#define DSDN_LEDGER_EVENTS 6u
+#define DSDN_LEDGER_EVENTS 8u
 #define DSDN_LEDGER_TABLES (DSDN_SYSTEM_TABLES + 2u)
 
 /* A WebAssembly module fits in one event, and the state has it in pieces. */

@@ -65,6 +65,10 @@ bool dsdn_rules_decode(struct dsdn_view payload, struct dsdn_rules_record *recor
 int dsdn_rules_encode(const struct dsdn_catalogue *catalogue, struct dsdn_buffer *out,
                       struct dsdn_error *error);
 
+/* The `version_patch` of a genesis that has a record, and whose ledger remembers references from its start
+ * (references.h).  The ledger's version is 5.N.0 all the same.  Older releases refuse such a genesis. */
+enum { DSDN_GENESIS_REFERENCES = 1 };
+
 /* Reads the record of a genesis; its identity is NULL if there is none.  A ledger whose first module does not
  * fit there starts at rules 0, which have only the built-in events, and the identity of that module. */
 int dsdn_rules_of_genesis(const struct dsdn_ev_genesis_declared *genesis, struct dsdn_rules_record *record,

@@ -256,6 +256,8 @@ static const struct cli_option options[] = {
      "not count.", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
      "move a network that has no founders, such as a devnet, to protocol 8.0.0, or a ledger to its newest rules; upgrade all programs first", NULL},
+    {"adopt-references", 0, CLI_FLAG, NULL, AT(run.adopt_references), 0, 0, RUN | SERVE, NULL, NULL,
+     "make a ledger of release 0.5.0 or earlier remember references, for good; update all its readers first", NULL},
     {"standby", 0, CLI_READ, "PUBLIC_KEY|none", 0, 0, 0, RUN | SERVE, NULL, NULL,
      "announce the key that may replace a ledger's sequencer, or withdraw it\n"
      "Without this option, the announcement stays as it is.", read_standby},

@@ -50,7 +50,7 @@ static bool find_start(const struct dsdn_genesis *genesis, const struct ledger_c
                        uint16_t number, uint64_t *cursor, struct start *start)
 {
     *start = (struct start){.time_ms = genesis->event.genesis_time};
-    if (dsdn_genesis_version(&genesis->event) == DSDN_RULES(number)) return true;
+    if (DSDN_RULES_NUMBER(dsdn_genesis_version(&genesis->event)) == number) return true;
     for (; *cursor < checks->at.cnt && checks->notes[*cursor].rules <= number; ++*cursor) {
         const struct ledger_note *note = &checks->notes[*cursor];
         *start = (struct start){note->first, note->time_ms};

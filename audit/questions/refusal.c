@@ -5,6 +5,7 @@
  * each of the events that made them what they are, the newest first.  The first without which the refused event
  * is applied is in its way. */
 #include "audit/questions/refusal.h"
+#include "statemachine/references.h"
 #include "views/names.h"
 #include "views/story.h"
 
@@ -92,6 +93,7 @@ static void add_touched(struct refusal *r, const struct dsdn_state *s, const str
 static void add_related(struct refusal *r, const struct dsdn_state *s)
 {
     for (uint32_t t = 0; t < s->table_cnt; t++) {
+        if (t == dsdn_sys_TABLE_dsdn_reference) continue; /* no event names its keys */
         for (uint32_t i = 0; s->tables[t].desc->key_len == 32 && i < r->id_cnt; i++) {
             uint32_t row = dsdn_state_row_of(s, t, r->ids[i]);
             if (row != DSDN_NO_ROW) refusal_add_fact(r, s, t, row);
@@ -142,6 +144,16 @@ static void add_blamed(struct refusal *r, const struct dsdn_state *s, dsdn_outco
     r->blamed = r->facts;
 }
 
+static void explain_reference(struct refusal *r, const struct dsdn_state *s, const struct dsdn_bundle *bundle, dsdn_outcome outcome)
+{
+    struct dsdn_reference_use use;
+    const bool is_repeated = outcome == DSDN_PRECONDITION(DSDN_CODE_OF_REPETITION);
+    if (!is_repeated && outcome != DSDN_PRECONDITION(DSDN_CODE_OF_OTHER_EVENTS)) return;
+    if (dsdn_reference_judge(s, bundle, &use) != (is_repeated ? DSDN_REFERENCE_REPEATED : DSDN_REFERENCE_USED)) return;
+    snprintf(r->cause, sizeof r->cause, "transaction %llu.%u of the same author already used this reference, for %s events",
+             (unsigned long long)use.sequence, use.bundle, is_repeated ? "the same" : "other");
+}
+
 /* A refused event leaves the state as it was: what is here now is what it met. */
 static void look(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
@@ -157,6 +169,7 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
     if (bundle->kind != DSDN_BUNDLE_AUTHORITY) {
         add_id(r, bundle->author);
         memcpy(r->author, bundle->author, 32);
+        explain_reference(r, s, bundle, step->outcome);
         r->nonce = bundle->nonce;
         r->valid_until = bundle->valid_until;
         uint32_t row = dsdn_sys_nonce_find(s, bundle->author);

@@ -63,7 +63,7 @@ struct refusal {
     bool too_far;     /* LIMIT, and the bundle's nonce was not accepted */
     bool reached;     /* the rows are as the event met them; later steps are ignored */
     struct dsdn_rule_fault fault; /* its code is 0 unless the reducer failed */
-    char cause[DSDN_RULE_FAULT_TEXT]; /* that failure, or the event that undid this one; otherwise empty */
+    char cause[DSDN_RULE_FAULT_TEXT]; /* that failure, the event that undid this one, or the reference's first use; otherwise empty */
     int failed; /* inside the observer */
 };
 

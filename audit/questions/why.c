@@ -210,6 +210,8 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
                          dsdn_rule_fault_text(fault_of(w, c), failure));
     else if (c->kind == DSDN_STEP_SCHEDULE && c->fee && (w->q.row.table == dsdn_TABLE_account || w->q.row.table == dsdn_TABLE_supply))
         dsdn_text_format(t, "  forced-inclusion fees were charged");
+    else if (c->kind == DSDN_STEP_NONCE && w->q.row.table == dsdn_sys_TABLE_dsdn_reference)
+        dsdn_text_format(t, ".%u  the transaction used up its reference", c->number);
     else if (c->kind == DSDN_STEP_NONCE && w->q.row.table != dsdn_sys_TABLE_nonce)
         dsdn_text_format(t, ".%u  %s", c->number, c->fee ? "the transaction's gas fee was charged" : "gas was accounted for");
     else if (c->kind == DSDN_STEP_NONCE)

@@ -273,7 +273,10 @@ static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis
     g->params = parameters_list(&d->parameters, NULL, o->protocol, devnet);
     struct dsdn_buffer with_rules = {0};
     int rc = genesis_check_safety(o, g, error);
-    if (!rc && catalogue_loaded(0)->rules) rc = dsdn_rules_found(catalogue_loaded(0), g, &with_rules, error);
+    if (!rc && catalogue_loaded(0)->rules) {
+        rc = dsdn_rules_found(catalogue_loaded(0), g, &with_rules, error);
+        g->version_patch = DSDN_GENESIS_REFERENCES;
+    }
     if (!rc) rc = dsdn_genesis_encode(genesis, g, error);
     dsdn_buffer_free(&with_rules);
     if (!rc && catalogue_loaded(0)->genesis && (rc = try_genesis_function(genesis, error))) dsdn_genesis_free(genesis);

@@ -4,6 +4,7 @@
 #include "sinks/join/declare.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/final.h"
+#include "statemachine/references.h"
 #include "statemachine/rules.h"
 #include "views/catalogues.h"
 
@@ -33,6 +34,10 @@ int ledger_open(struct ledger *l, struct dsdn_error *error)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "--upgrade needs a catalogue that is declared with statemachine/declare_catalogue.h");
+    if (l->seq.options->adopt_references && !dsdn_is_ledger(l->seq.catalogue))
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--adopt-references needs a catalogue that is declared with statemachine/declare_catalogue.h");
     if (l->seq.options->upgrade && !catalogue_module(l->seq.catalogue))
         return dsdn_fail(error, DSDN_E_USAGE, "--upgrade needs the new module; pass it with --catalogue FILE.wasm");
     const int rc = ledger_history_open(&l->history, l, error);
@@ -110,6 +115,10 @@ static bool find_event(const struct ledger *l, const struct dsdn_state *s, struc
     if (standby) {
         *e = (struct own_event){.type = DSDN_TYPE_SEQUENCER_CHANGED, .len = 32};
         memcpy(e->payload, standby, 32);
+        return true;
+    }
+    if (l->seq.options->adopt_references && !dsdn_references_remembered(s)) {
+        *e = (struct own_event){.type = DSDN_TYPE_REFERENCES_ADOPTED, .len = 1};
         return true;
     }
     if (!dsdn_declare_due(l->seq.follow, s, NULL, &due)) return false;

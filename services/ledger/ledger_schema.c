@@ -3,6 +3,7 @@
 #include "services/ledger/ledger.h"
 
 #include "log/kind.h"
+#include "statemachine/references.h"
 #include "statemachine/rules.h"
 #include "statemachine/undo.h"
 #include "views/column_kinds.h"
@@ -92,7 +93,8 @@ static void write_events(struct dsdn_text *t, const struct ledger *l, const stru
     open_list(t, "events");
     for (const struct dsdn_event_desc *e = table->events; e < table->events + table->event_cnt; e++) {
         const bool is_signed = e->author == DSDN_AUTHOR_SIGNED || e->author == DSDN_AUTHOR_EITHER;
-        if (is_signed && e->since <= protocol && e->type != DSDN_TYPE_ATOMIC) write_event(t, e, protocol);
+        const bool is_marker = e->type == DSDN_TYPE_ATOMIC || e->type == DSDN_TYPE_REFERENCE;
+        if (is_signed && e->since <= protocol && !is_marker) write_event(t, e, protocol);
     }
     dsdn_text_close(t, ']');
     const struct dsdn_event_desc *marker = ledger_builtin(l, s, DSDN_TYPE_ATOMIC);

@@ -57,6 +57,7 @@ struct coordinator_options {
     uint32_t delay_ms;        /* the longest wait for more transactions */
     uint32_t idle_ms;         /* an empty batch after this long without one */
     bool upgrade;             /* dsdn_authority_options.upgrade */
+    bool adopt_references;    /* of a ledger */
     uint32_t batch_events;    /* limit */
     uint64_t batch_bytes;     /* limit */
     uint32_t author_rate_kib; /* sinks/publish/pool.h */

@@ -1,5 +1,5 @@
-/* announcement.h: the built-in event that stops readers of release 0.3.0.  Only a sequencer may do that, so
- * in a user's transaction the event is as unknown as it is to them. */
+/* announcement.h: the built-in events that stop readers of older releases.  Only a sequencer may do that, so
+ * in a user's transaction these events are as unknown as they are to them. */
 #ifndef DSDN_STATEMACHINE_ENGINE_ANNOUNCEMENT_H
 #define DSDN_STATEMACHINE_ENGINE_ANNOUNCEMENT_H
 
@@ -7,7 +7,8 @@
 
 static inline bool dsdn_is_announcement(const struct dsdn_catalogue *catalogue, uint16_t type)
 {
-    return type == DSDN_TYPE_STRICT_ANNOUNCED && dsdn_is_ledger(catalogue);
+    return (type == DSDN_TYPE_STRICT_ANNOUNCED || type == DSDN_TYPE_REFERENCES_ADOPTED) &&
+           dsdn_is_ledger(catalogue);
 }
 
 #endif

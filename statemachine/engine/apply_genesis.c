@@ -2,6 +2,7 @@
 #include "statemachine/engine/engine_internal.h"
 
 #include "log/genesis.h"
+#include "statemachine/engine/reference.h"
 
 static void put_quorum(struct dsdn_state *s, uint32_t set, const struct dsdn_list *members)
 {
@@ -124,10 +125,13 @@ int dsdn_engine_genesis(struct dsdn_engine *e, const uint8_t *bytes, size_t len,
     int rc = dsdn_genesis_decode(&genesis, bytes, len, error);
     if (rc) return rc;
     if (e->catalogue->certified) rc = check_certified(&genesis.event, error);
-    if (!rc && e->is_ledger) rc = dsdn_rules_begin(e, &genesis.event, &profile, error);
+    bool remembers = false;
+    if (!rc && e->is_ledger) rc = dsdn_rules_begin(e, &genesis.event, &profile, &remembers, error);
+    if (!rc && remembers) rc = dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_dsdn_reference], 1, error);
     if (!rc) rc = reserve_all(e, &genesis.event, error);
     if (!rc) {
         put_head(s, &genesis);
+        if (remembers) dsdn_references_adopt(s);
         put_parameters(s, &genesis.event.params);
         dsdn_parameters_read(s);
         put_validators(s, &genesis.event);

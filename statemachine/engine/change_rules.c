@@ -108,7 +108,7 @@ int dsdn_rules_adopt(struct dsdn_engine *e, const struct dsdn_state *records, ui
 }
 
 int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *genesis,
-                     struct dsdn_buffer *profile, struct dsdn_error *error)
+                     struct dsdn_buffer *profile, bool *remembers, struct dsdn_error *error)
 {
     struct dsdn_rules_record record;
     int rc = dsdn_rules_of_genesis(genesis, &record, error);
@@ -118,6 +118,8 @@ int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *gen
         if (!rc) rc = dsdn_rules_plain_profile(genesis->profile, profile, error);
         if (!rc) dsdn_rules_put(&e->state, &record);
         genesis->profile = (struct dsdn_view){profile->bytes, profile->len};
+        *remembers = genesis->version_patch == DSDN_GENESIS_REFERENCES;
+        genesis->version_patch = 0;
     }
     if (rc) return rc;
     /* Without a record, rules that are too new stop the first batch. */

@@ -4,6 +4,7 @@
 #include "log/hash.h"
 #include "statemachine/engine/announcement.h"
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/engine/reference.h"
 #include "statemachine/rules.h"
 
 #include <stdio.h>
@@ -164,7 +165,9 @@ int dsdn_direct_queue_add(struct dsdn_direct_queue *q, const struct dsdn_catalog
     }
     if (at != q->cnt) return dsdn_fail(error, DSDN_E_USAGE, "direct blobs must be added in DA order");
     d.since = UNREAD;
-    if (!c->rules && (rc = read_events(c, &b, false, &d.since, error))) return rc;
+    /* Only the state knows whether a ledger remembers references. */
+    const bool waits = dsdn_reference_form(&b, d.reference) != DSDN_REFERENCE_NONE && dsdn_is_ledger(c);
+    if (!c->rules && !waits && (rc = read_events(c, &b, false, &d.since, error))) return rc;
     dsdn_bundle_message(genesis, &b, message);
     if (!dsdn_verify(cache, b.author, message, b.signature))
         return dsdn_fail(error, DSDN_E_SIGNATURE,
@@ -173,7 +176,7 @@ int dsdn_direct_queue_add(struct dsdn_direct_queue *q, const struct dsdn_catalog
     d.valid_until = b.valid_until;
     memcpy(d.author, b.author, 32);
     if ((rc = reserve_one(q, error))) return rc;
-    if ((keep || c->rules) && (rc = keep_bundle(q, &d, bytes, error))) return rc;
+    if ((keep || d.since == UNREAD) && (rc = keep_bundle(q, &d, bytes, error))) return rc;
     q->entries[q->cnt++] = d;
     return DSDN_OK;
 }
@@ -327,6 +330,7 @@ struct choice {
     uint64_t time_ms, version;             /* of the batch */
     const struct dsdn_catalogue *rules;    /* of a ledger at that version */
     struct tally nonces, heights, authors; /* of (author, nonce), (author, height), author */
+    struct tally references;
 };
 
 static bool is_enabled(const struct choice *c, const struct dsdn_direct *d)
@@ -338,7 +342,8 @@ static bool is_enabled(const struct choice *c, const struct dsdn_direct *d)
     if (since != UNREAD) return since <= c->version;
     bool recorded = dsdn_rules_find(&c->e->state, DSDN_RULES_NUMBER(c->version), &record);
     return !dsdn_bundle_next(d->bundle, &at, at + d->len - DSDN_DIRECT_PREFIX, &b, NULL) &&
-           !read_events(c->rules, &b, !recorded, &since, NULL) && since <= c->version;
+           !read_events(c->rules, &b, !recorded, &since, NULL) && since <= c->version &&
+           dsdn_reference_judge(&c->e->state, &b, NULL) != DSDN_REFERENCE_DISABLED;
 }
 
 /* Size, types and nonce: what a blob has by itself. */
@@ -383,6 +388,12 @@ static enum place place_v2(struct choice *c, const struct dsdn_direct *d)
     struct tally_slot *author = tally_of(&c->authors, d->author, 0);
     if (!of_nonce || !of_height || !author) return NO_MEMORY;
     if (of_nonce->count || of_height->count == DSDN_DIRECT_PER_HEIGHT) return NO_TRACE;
+    /* A repetition leaves its nonce unused, so anybody could post it again and again at its author's cost. */
+    struct tally_slot *of_reference = NULL;
+    if (!dsdn_zero32(d->reference) && (c->e->is_ledger || c->version >= DSDN_REFERENCES_SINCE)) {
+        if (!(of_reference = tally_of(&c->references, d->reference, 0))) return NO_MEMORY;
+        if (of_reference->count || dsdn_sys_dsdn_reference_find(s, d->reference) != DSDN_NO_ROW) return NO_TRACE;
+    }
     if (!author->count) author->free_ms = free_until(s, d->author);
     author->count = 1;
     if (!free_room(c->e, d->author, c->time_ms, d->len, &author->free_ms)) {
@@ -392,6 +403,7 @@ static enum place place_v2(struct choice *c, const struct dsdn_direct *d)
             return NO_TRACE;
         author->paid = paid;
     }
+    if (of_reference) of_reference->count = 1;
     of_nonce->count = 1;
     of_height->count++;
     return ELIGIBLE;
@@ -415,7 +427,7 @@ static int choose(const struct dsdn_engine *e, const struct dsdn_direct_queue *q
 
     struct dsdn_tick tick = dsdn_tick_of(s, &h);
     struct choice c = {.e = e, .time_ms = time_ms, .version = dsdn_version_at(s, &tick)};
-    c.nonces.hash_key = c.heights.hash_key = c.authors.hash_key = &s->hash_key;
+    c.nonces.hash_key = c.heights.hash_key = c.authors.hash_key = c.references.hash_key = &s->hash_key;
     enum place (*place_of)(struct choice *, const struct dsdn_direct *) =
         c.version >= DSDN_PROTOCOL(2, 0, 0) ? place_v2 : place_v1;
     uint64_t budget = (uint64_t)DSDN_SETTING(s, direct_budget);
@@ -434,6 +446,7 @@ static int choose(const struct dsdn_engine *e, const struct dsdn_direct_queue *q
     free(c.nonces.slots);
     free(c.heights.slots);
     free(c.authors.slots);
+    free(c.references.slots);
     out->cursor = (struct dsdn_cursor){origin->height, DSDN_CURSOR_END};
     out->full = full;
     if (full && out->cnt) {

@@ -7,6 +7,7 @@
 #include "statemachine/engine/hooks.h"
 #include "statemachine/engine/meter.h"
 #include "statemachine/engine/prepare_parts.h"
+#include "statemachine/engine/reference.h"
 #include "statemachine/engine/rule_watch.h"
 #include "statemachine/gas.h"
 #include "statemachine/ledger.h"
@@ -195,6 +196,8 @@ struct run {
     const struct dsdn_fees *fees; /* NULL: the batch's version has none */
     bool stepwise;                /* there is an observer or a guard */
     uint32_t ahead; /* first op that the catalogue was not told of yet (events_ahead) */
+    uint32_t bundle_cnt;                 /* that have run, in all parts of the batch */
+    struct dsdn_reference_run reference; /* of the running bundle */
 };
 
 static void refused(struct run *r, uint64_t ordinal, dsdn_outcome outcome)
@@ -322,6 +325,16 @@ static void prefetch_nonces(const struct run *r, const struct dsdn_prepared_bund
 
 static const uint8_t nobody[32]; /* the author in bundles of the authority, and of deadlines */
 
+/* Only a batch that has a reference reserves a row for one, so other batches are not searched. */
+static bool has_reference(const struct run *r, const struct dsdn_bundle *b, const struct dsdn_op *ops)
+{
+    if (!r->p->reserve[dsdn_sys_TABLE_dsdn_reference]) return false;
+    const int event = dsdn_event_find(r->e->catalogue->events, DSDN_TYPE_REFERENCE);
+    for (const struct dsdn_op *op = ops; op < ops + b->event_count; op++)
+        if (op->event == event && !op->left_out) return true;
+    return false;
+}
+
 /* What becomes of all events of a signed bundle: OK when its author and nonce are good; then the nonce is used up.
  *
  * A bundle that is refused for its fee keeps its nonce.  The kind is not signed, so a sequencer could otherwise cancel a direct
@@ -338,6 +351,8 @@ static dsdn_outcome admit(struct run *r, uint32_t bundle, const struct dsdn_op *
         if (known) return known;
     }
     dsdn_outcome outcome = dsdn_nonce_judge(c->state, b, c->time_ms, &row);
+    const bool is_referenced = !outcome && has_reference(r, b, ops);
+    if (is_referenced) outcome = dsdn_reference_admit(c->state, b, &r->reference);
     if (r->fees && !outcome && b->kind == DSDN_BUNDLE_POOL) {
         outcome = r->fees->charge(c, b, ops, exempt);
         if (c->state->settling) dsdn_state_settle_event(c->state);
@@ -345,7 +360,16 @@ static dsdn_outcome admit(struct run *r, uint32_t bundle, const struct dsdn_op *
     if (outcome != DSDN_OUTCOME_OK) return outcome;
     if (r->e->options.changes) dsdn_nonce_note_use(r->e, bundle, row);
     dsdn_nonce_accept(c->state, b, row);
-    return DSDN_OUTCOME_OK;
+    if (!is_referenced) return DSDN_OUTCOME_OK;
+    return dsdn_reference_accept(c->state, b, r->e->places ? r->e->places[bundle].bundle : r->bundle_cnt, &r->reference);
+}
+
+/* The bundle's events have their outcomes, and no rule is open.  A second call does nothing. */
+static void conclude_reference(struct run *r, const struct dsdn_prepared_bundle *b)
+{
+    if (r->reference.row == DSDN_NO_ROW) return;
+    dsdn_reference_conclude(&r->e->state, &b->bundle, r->p->outcomes + b->first_op, r->reference.row);
+    r->reference.row = DSDN_NO_ROW;
 }
 
 void (*dsdn_rule_watcher)(const struct dsdn_rule_call *call);
@@ -358,6 +382,7 @@ static void run_step(struct run *r, const struct dsdn_prepared_bundle *b, uint32
     DSDN_RULE_BEGINS(.step = DSDN_STEP_EVENT, .context = &r->context, .batch = r->p, .bundle = b, .op = op);
     run_ops(r, b, op, op + 1, fixed);
     dsdn_guard_end(&r->context, r->p->outcomes[op]);
+    if (op + 1 == b->first_op + b->op_cnt) conclude_reference(r, b); /* so that an observer sees it with its own transaction */
     if (r->e->observer || (s->undo && dsdn_guard_of(s)->undoes)) dsdn_state_settle(s);
     if (r->e->observer) r->e->observer(r->e->observer_self, s, &(struct dsdn_step){DSDN_STEP_EVENT, op, NULL, r->p->outcomes[op]});
 }
@@ -432,6 +457,7 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     c->author = nobody;
     dsdn_outcome fixed = DSDN_OUTCOME_OK;
     bool exempt = false;
+    r->reference.row = DSDN_NO_ROW;
     if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
         c->author = b->bundle.author;
         fixed = admit(r, (uint32_t)(b - r->p->bundles), ops, &exempt);
@@ -442,6 +468,8 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     }
     if (r->stepwise) run_stepwise(r, b, fixed);
     else run_ops(r, b, b->first_op, b->first_op + b->op_cnt, fixed);
+    conclude_reference(r, b);
+    r->bundle_cnt++;
     if (r->fees) r->fees->account(c, &b->bundle, ops, r->p->outcomes + b->first_op, exempt);
     dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
 }

@@ -89,8 +89,10 @@ int dsdn_rules_choose(const struct dsdn_engine *e, const struct dsdn_state *reco
                       struct dsdn_error *error);
 /* Makes it the engine's, and widens the tables for it. */
 int dsdn_rules_adopt(struct dsdn_engine *e, const struct dsdn_state *records, uint64_t version, struct dsdn_error *error);
-/* Moves the record of a genesis into the state, and adopts its rules.  `profile` then holds the rest of its profile. */
-int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *genesis, struct dsdn_buffer *profile, struct dsdn_error *error);
+/* Moves the record of a genesis into the state, and adopts its rules.  `profile` then holds the rest of its profile.
+ * It also takes the mark of references out of the version, and sets *remembers if there was one. */
+int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *genesis, struct dsdn_buffer *profile, bool *remembers,
+                     struct dsdn_error *error);
 /* Chooses the code, and prepares the batch for it.  UPGRADE_REQUIRED: this reader lacks it. */
 int dsdn_rules_bind(const struct dsdn_engine *e, struct dsdn_prepared *p, uint64_t version, const struct dsdn_catalogue **c,
                     struct dsdn_error *error);

@@ -84,6 +84,7 @@ static void check_unchanged(struct check *c, const char *name, dsdn_outcome outc
     uint16_t code = DSDN_OUTCOME_CODE(outcome);
     for (uint32_t i = c->first; i < s->old_cnt && !c->fault->message[0]; i++) {
         const struct dsdn_old_value *old = &s->old_values[i];
+        if (old->table == dsdn_sys_TABLE_dsdn_reference) continue; /* the engine has noted the rejection there */
         if (dsdn_state_differs(s, old) && is_first_touch(c, old))
             snprintf(c->fault->message, sizeof c->fault->message,
                      "event %s is rejected with %s, but changes a row of table %s; a reducer must check "

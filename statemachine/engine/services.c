@@ -6,7 +6,7 @@
 #include "log/sign.h"
 #include "statemachine/ledger.h"
 #include "statemachine/listed.h"
-#include "statemachine/undo.h"
+#include "statemachine/references.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -41,7 +41,10 @@ const struct dsdn_code_name *dsdn_code_next(const struct dsdn_catalogue *catalog
         {DSDN_RULE_TRAPPED, "TRAPPED", "the ledger's rule crashed or unbalanced strict books, and its writes were undone"},
         {DSDN_RULE_OUT_OF_FUEL, "OUT_OF_FUEL", "the ledger's rule ran for too long, and its writes were undone"},
         {DSDN_RULE_OUT_OF_ROOM, "OUT_OF_ROOM", "the ledger's rule needed too much memory or too many rows, and its writes were undone"},
-        {DSDN_RULE_UNDONE, "UNDONE", "another event of this atomic transaction was rejected"}};
+        {DSDN_RULE_UNDONE, "UNDONE", "another event of this atomic transaction was rejected"},
+        {DSDN_CODE_OF_REPETITION, "REFERENCE_REPEATED", "an earlier transaction with the same events has used up this reference"},
+        {DSDN_CODE_OF_OTHER_EVENTS, "REFERENCE_USED", "an earlier transaction with other events has used up this reference"},
+        {DSDN_CODE_OF_MISPLACEMENT, "REFERENCE_MISPLACED", "a transaction can have one reference, as its last event"}};
     const struct dsdn_code_name *next = previous ? previous + 1 : catalogue->codes;
     if (previous == &shared[sizeof shared / sizeof *shared - 1]) return NULL;
     if (next && next->name) return next;

@@ -1,6 +1,8 @@
 /* built_in.c: the events, tables and reducers that every ledger has, native or WebAssembly. */
 #include "statemachine/rules.h"
 
+#include "statemachine/engine/reference.h"
+
 #define DSDN_EVENTS_DEFINE
 #define DSDN_TABLES_DEFINE
 #include "statemachine/rules/built_in.h"
@@ -59,7 +61,25 @@ dsdn_built_in_reduce_dsdn_strict_announced(struct dsdn_context *c,
     return DSDN_OUTCOME_OK;
 }
 
+/* The engine acts on this one too. */
+static dsdn_outcome
+dsdn_built_in_reduce_dsdn_reference_given(struct dsdn_context *,
+                                          const struct dsdn_built_in_ev_dsdn_reference_given *)
+{
+    return DSDN_OUTCOME_OK;
+}
+
+static dsdn_outcome
+dsdn_built_in_reduce_dsdn_references_adopted(struct dsdn_context *c,
+                                             const struct dsdn_built_in_ev_dsdn_references_adopted *)
+{
+    if (dsdn_references_remembered(c->state)) return DSDN_OUTCOME_NO_EFFECT;
+    dsdn_references_adopt(c->state);
+    return DSDN_OUTCOME_OK;
+}
+
 enum {
+    dsdn_built_in_TABLE_dsdn_reference = dsdn_sys_TABLE_dsdn_reference,
     dsdn_built_in_TABLE_attestation = dsdn_sys_TABLE_attestation,
     dsdn_built_in_TABLE_upgrade = dsdn_sys_TABLE_upgrade
 };

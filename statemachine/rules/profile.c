@@ -31,8 +31,12 @@ int dsdn_rules_of_genesis(const struct dsdn_ev_genesis_declared *genesis, struct
     if (!rest.len) return DSDN_OK;
     if (rest.len < AT_MODULE || dsdn_load32(rest.bytes + AT_SIZE) > rest.len - AT_MODULE)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the rules in the profile of the genesis are cut short");
-    if (dsdn_genesis_version(genesis) != DSDN_RULES(record->number))
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "the protocol version in a ledger's genesis must be 5.N.0");
+    if (dsdn_genesis_version(genesis) - genesis->version_patch != DSDN_RULES(record->number))
+        return dsdn_fail(error, DSDN_E_CATALOGUE,
+                         "the protocol version in a ledger's genesis must be 5.N.0 or 5.N.1");
+    if (genesis->version_patch > DSDN_GENESIS_REFERENCES)
+        return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED,
+                         "a later release has made this ledger's genesis; update this program");
     record->identity = rest.bytes + AT_IDENTITY;
     record->size = dsdn_load32(rest.bytes + AT_SIZE);
     record->module = rest.bytes + AT_MODULE;

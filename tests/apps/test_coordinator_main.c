@@ -214,6 +214,7 @@ static const struct field fields[] = {
     RANGE("batch-bytes", run.batch_bytes, 1024, 4194304),
     RANGE("author-rate DSDN_AUTHOR_RATE", run.author_rate_kib, 1, 1048576),
     PLAIN("upgrade", run.upgrade),
+    PLAIN("adopt-references", run.adopt_references),
     PARSED("standby"),
     PLAIN("preconfirm-alone", run.preconfirm_alone),
     PARSED("priority-key DSDN_PRIORITY_KEY"),

@@ -2,8 +2,8 @@
  * rows after every batch, invariants after every event.  docs/contributing/testing.md.
  *
  * DSDN_TWIN_LOGS   how many logs under protocols 1.0.0 and 2.0.0 (2,000); a quarter as many reach 3.0.0, a sixth 4.0.0,
- *                  a twenty-fifth each 5.0.0, 6.0.0 and 7.0.0
- * DSDN_TWIN_SEED   seed of the first (1); 2^32 to 2^36 are added for 3.0.0 to 7.0.0; from there on only such logs are played
+ *                  a twenty-fifth each 5.0.0, 6.0.0 and 7.0.0, and a fiftieth 8.0.0
+ * DSDN_TWIN_SEED   seed of the first (1); 2^32 to 2^37 are added for 3.0.0 to 8.0.0; from there on only such logs are played
  * DSDN_TWIN_PRINT  a seed: print that one log instead, event by event */
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,7 @@ enum { LOGS = 2000 };
 enum { COVERED_FROM = 2000 }; /* logs from which on everything must have occurred */
 enum { RARE_FROM = 24000 };   /* the same for the rare situations of 3.0.0, 5.0.0 and 6.0.0 */
 enum { SHARE_V3 = 4 };        /* one log that reaches 3.0.0 for so many others */
-enum { SHARE_V4 = 6, SHARE_V5 = 25, SHARE_V6 = 25, SHARE_V7 = 25 };
+enum { SHARE_V4 = 6, SHARE_V5 = 25, SHARE_V6 = 25, SHARE_V7 = 25, SHARE_V8 = 50 };
 
 static uint64_t setting(const char *name, uint64_t otherwise)
 {
@@ -71,6 +71,7 @@ static bool told(uint16_t number)
 static const char *const sights[SIGHTS][2] = {
 #define X(name, doc) {#name, doc},
     TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X) TWIN_SIGHTS_V6(X) TWIN_SIGHTS_V7(X)
+    TWIN_SIGHTS_V8(X)
 #undef X
 };
 
@@ -87,6 +88,7 @@ static void print_coverage(const struct coverage *c)
     printf("under   %-28s %10llu\n", "5.0.0", (unsigned long long)c->events_v5);
     printf("under   %-28s %10llu\n", "6.0.0", (unsigned long long)c->events_v6);
     printf("under   %-28s %10llu\n", "7.0.0", (unsigned long long)c->events_v7);
+    printf("under   %-28s %10llu\n", "8.0.0", (unsigned long long)c->events_v8);
     for (unsigned i = 0; i < OUTCOMES; i++)
         printf("outcome %-28s %10llu\n", twin_outcome_name(i), (unsigned long long)c->outcomes[i]);
     for (unsigned i = 0; dsdn_catalogue.codes[i].name; i++)
@@ -106,6 +108,7 @@ static unsigned major_of(uint16_t number, const char *name)
     for (size_t i = 0; i < sizeof sixth / sizeof *sixth; i++)
         if (strcmp(sixth[i], name) == 0) return 6;
     if (strcmp(name, "renewal_review") == 0) return 7;
+    if (number >> 8 == 0xFF) return 8;
     if (number >> 8 == 0x0E || (number >= 0x0238 && number < 0x0300) || (number >= 0x0B30 && number < 0x0B38)) return 5;
     if (number >= 0x0830 && number < 0x0B00) return 4;
     static const char *const names[] = {"STEP_TOO_LARGE", "NOTICE_TOO_SHORT", "OPERATOR_TAKEN", "LAST_REPLICA", "OPERATORS_SPREAD",
@@ -140,7 +143,8 @@ static bool covered(const struct coverage *c, unsigned major)
         if (told(dsdn_catalogue.deadlines[i].kind) && !c->fired[i] &&
             major_of(dsdn_catalogue.deadlines[i].kind, dsdn_catalogue.deadlines[i].name) == major)
             missing++, print_error("deadline %s never fired\n", dsdn_catalogue.deadlines[i].name);
-    static const unsigned first_sights[] = {[2] = 0, FIRST_SIGHT_V3, FIRST_SIGHT_V4, FIRST_SIGHT_V5, FIRST_SIGHT_V6, FIRST_SIGHT_V7, SIGHTS};
+    static const unsigned first_sights[] = {[2] = 0, FIRST_SIGHT_V3, FIRST_SIGHT_V4, FIRST_SIGHT_V5, FIRST_SIGHT_V6, FIRST_SIGHT_V7,
+                                            FIRST_SIGHT_V8, SIGHTS};
     unsigned end = major == 3 && c->logs < RARE_FROM ? FIRST_RARE_SIGHT : first_sights[major + 1];
     if (major == 5 && c->logs < RARE_FROM / SHARE_V5) end = FIRST_RARE_SIGHT_V5;
     if (major == 6 && c->logs < RARE_FROM / SHARE_V6) end = FIRST_RARE_SIGHT_V6;
@@ -153,8 +157,8 @@ static bool covered(const struct coverage *c, unsigned major)
 
 static void play_all(uint64_t first, uint64_t logs)
 {
-    unsigned major = first >= first_seed_v7 ? 7 : first >= first_seed_v6 ? 6 : first >= first_seed_v5 ? 5 : first >= first_seed_v4 ? 4 : first >= first_seed_v3 ? 3 : 2;
-    static const unsigned shares[] = {[2] = 1, SHARE_V3, SHARE_V4, SHARE_V5, SHARE_V6, SHARE_V7};
+    unsigned major = first >= first_seed_v8 ? 8 : first >= first_seed_v7 ? 7 : first >= first_seed_v6 ? 6 : first >= first_seed_v5 ? 5 : first >= first_seed_v4 ? 4 : first >= first_seed_v3 ? 3 : 2;
+    static const unsigned shares[] = {[2] = 1, SHARE_V3, SHARE_V4, SHARE_V5, SHARE_V6, SHARE_V7, SHARE_V8};
     uint64_t wrong = 0;
     struct coverage sum = {0};
     struct timespec begin, end;
@@ -217,6 +221,13 @@ static void they_agree_under_protocol_7(void **state)
     (void)state;
     uint64_t first = setting("DSDN_TWIN_SEED", 1), logs = setting("DSDN_TWIN_LOGS", LOGS) / SHARE_V7;
     if (first < first_seed_v3 && logs) play_all(first_seed_v7 + first, logs);
+}
+
+static void they_agree_under_protocol_8(void **state)
+{
+    (void)state;
+    uint64_t first = setting("DSDN_TWIN_SEED", 1), logs = setting("DSDN_TWIN_LOGS", LOGS) / SHARE_V8;
+    if (first < first_seed_v3 && logs) play_all(first_seed_v8 + first, logs);
 }
 
 /* The comparison sees a number, a hash, a set and a row that differ. */
@@ -314,6 +325,7 @@ int main(void)
         cmocka_unit_test(they_agree_under_protocol_5),
         cmocka_unit_test(they_agree_under_protocol_6),
         cmocka_unit_test(they_agree_under_protocol_7),
+        cmocka_unit_test(they_agree_under_protocol_8),
         cmocka_unit_test(differences_are_seen),
         cmocka_unit_test(rows_are_missed),
         cmocka_unit_test(logs_are_shrunk),

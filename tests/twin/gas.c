@@ -26,7 +26,7 @@ static const char *const governance[] = {"ParamChanged", "UpgradeScheduled", "Up
                                          "TreasurySpent", "SubsidyExtended", "PointerBlocked", "PointerUnblocked", "WhitelistUpdated",
                                          "FounderChanged", NULL};
 static const char *const costly[] = {"OfferPosted", "OrderPosted", "ManifestDeclared", "PointerBlocked", "PointerUnblocked",
-                                     "EntryRefuted", NULL};
+                                     "EntryRefuted", "ReferenceGiven", NULL};
 
 /* ---- the events of a bundle ---- */
 

@@ -335,6 +335,7 @@ static void cover(struct player *p, const struct played_batch *b, const verdict 
     if (dsdn_state_v5(dsdn_engine_state(p->engine))) c->events_v5 += cnt;
     if (dsdn_state_v6(dsdn_engine_state(p->engine))) c->events_v6 += cnt;
     if (dsdn_head(dsdn_engine_state(p->engine))->version >= DSDN_PROTOCOL(7, 0, 0)) c->events_v7 += cnt;
+    if (dsdn_head(dsdn_engine_state(p->engine))->version >= DSDN_PROTOCOL(8, 0, 0)) c->events_v8 += cnt;
     c->deadlines += twin_fired(p->twin);
     c->takeovers += b->publisher == BY_TAKEOVER;
     c->next_epochs += b->publisher == BY_NEXT;

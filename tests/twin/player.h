@@ -78,6 +78,8 @@ static const uint64_t first_seed_v5 = 1ull << 34;
 static const uint64_t first_seed_v6 = 1ull << 35;
 /* And 7.0.0. */
 static const uint64_t first_seed_v7 = 1ull << 36;
+/* And 8.0.0. */
+static const uint64_t first_seed_v8 = 1ull << 37;
 
 /* How often each thing occurred, over many logs. */
 struct coverage {
@@ -89,7 +91,7 @@ struct coverage {
     uint64_t takeovers, next_epochs;
     uint64_t events_v4;  /* of batches under 4.0.0 or later */
     uint64_t events_v5;  /* under 5.0.0 or later */
-    uint64_t events_v6, events_v7;
+    uint64_t events_v6, events_v7, events_v8;
     uint64_t begun_at_2; /* logs */
     uint64_t sights[SIGHTS];
 };

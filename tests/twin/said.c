@@ -443,6 +443,9 @@ static const struct {
     {1540, "claim_end"},
     {2817, "workload_end"},
     {2818, "work_due"},
+    {65284, "REFERENCE_REPEATED"},
+    {65285, "REFERENCE_USED"},
+    {65286, "REFERENCE_MISPLACED"},
 };
 
 uint16_t twin_code(const char *name)

@@ -1,6 +1,6 @@
 /* twin.c: what happens to a batch around its events: docs/rules/README.md, "Applying a batch". */
 #include "tests/twin/rules_v6.h"
-#include "tests/twin/rules_v7.h"
+#include "tests/twin/rules_v8.h"
 
 #include "roles/events.h"
 #include "log/genesis.h"
@@ -124,6 +124,7 @@ static const struct {
     {"CeremonyRequested", ceremony_requested},
     {"RenewalSet", renewal_set},
     {"RenewalDeclined", renewal_declined},
+    {"ReferenceGiven", reference_given},
 };
 
 static effect *const effects[DEADLINE_KINDS] = {
@@ -457,6 +458,8 @@ static verdict nonce(struct twin *t, const struct dsdn_bundle *bundle, bool *exe
     if (n <= highest && highest - n >= 64) return STALE;
     if (n <= highest && window >> (highest - n) & 1) return DUPLICATE;
     if (bundle->valid_until && t->now > bundle->valid_until) return EXPIRED;
+    verdict repeated = reference_is_free(t, bundle);
+    if (repeated) return repeated;
     verdict charged = v3(t) && bundle->kind == DSDN_BUNDLE_POOL ? gas_charge(t, bundle, exempt) : OK;
     if (charged) return charged;
     if (n > highest) {
@@ -483,7 +486,7 @@ static verdict decide(struct twin *t)
 }
 
 static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const struct dsdn_bundle *bundle,
-                         verdict *verdicts, uint32_t *cnt, uint32_t cap)
+                         uint32_t place, verdict *verdicts, uint32_t *cnt, uint32_t cap)
 {
     const uint8_t *at = bundle->events, *end = at + bundle->events_len;
     t->from_authority = bundle->kind == DSDN_BUNDLE_AUTHORITY;
@@ -492,6 +495,8 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
     verdict refused = t->from_authority              ? OK
                       : !is_known(t, bundle->author) ? unmet("AUTHOR_UNKNOWN")
                                                      : nonce(t, bundle, &exempt);
+    const bool used_nonce = !t->from_authority && refused == OK;
+    if (used_nonce) refused = reference_is_placed(bundle);
     const verdict *first = verdicts + *cnt;
     if (t->from_authority && batch->header.committee_epoch != get(head(t), "authority_epoch")) {
         refused = NOT_AUTHORISED;
@@ -515,6 +520,7 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
         if (verdicts[*cnt] == OK && t->proposal) proposal_closed(t, t->proposal, EXECUTED);
         if (verdicts[(*cnt)++] == OK) settle(t);
     }
+    if (used_nonce) reference_used_up(t, bundle, place, first);
     if (v3(t)) allowance_update(t, bundle, first, exempt);
     return true;
 }
@@ -524,11 +530,11 @@ static bool bundles(struct twin *t, const struct dsdn_batch *batch, bool direct,
                     uint32_t *cnt, uint32_t cap)
 {
     const uint8_t *at = batch->body, *end = at + batch->header.body_len;
-    while (at < end) {
+    for (uint32_t place = 0; at < end; place++) {
         struct dsdn_bundle bundle;
         if (dsdn_bundle_next(batch->bytes, &at, end, &bundle, NULL)) return false;
         if ((bundle.kind == DSDN_BUNDLE_DIRECT) == direct &&
-            !bundle_apply(t, batch, &bundle, verdicts, cnt, cap))
+            !bundle_apply(t, batch, &bundle, place, verdicts, cnt, cap))
             return false;
     }
     return true;
@@ -655,6 +661,7 @@ uint32_t twin_apply(struct twin *t, const struct dsdn_batch *batch, verdict *ver
         migrate_v6(t);
     }
     if (v7(t) && version == version_6) saw(t, FROM_6);
+    if (v8(t) && version == DSDN_PROTOCOL(7, 0, 0)) saw(t, FROM_7);
     if (v3(t) && version != get(head(t), "version")) settle(t);
     if (v2(t) && !v3(t) && b->time_ms - get(head(t), "time_ms") >= silence) {
         set(head(t), "resumed_ms", b->time_ms);

@@ -305,9 +305,15 @@ enum {
     X(IMAGE_REFUSED, "a refusal of an image ended an attempt, and did not count")                            \
     X(FAST_RUN_DIFFERED, "a disagreement ended a fast run")                                                  \
     X(VACANCY_ENDED, "a renewal ended because it stayed vacant")
+/* The same for protocol 8.0.0. */
+#define TWIN_SIGHTS_V8(X)                                                                                    \
+    X(FROM_7, "a network upgraded from 7.0.0 to 8.0.0")                                                      \
+    X(REJECTION_REPEATED, "a rejected transaction was repeated under its reference")                         \
+    X(REJECTED_AFTER_OFFER, "a reference remembered a rejection behind an offer of a fee")
 enum sight {
 #define X(name, doc) name,
     TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X) TWIN_SIGHTS_V6(X) TWIN_SIGHTS_V7(X)
+    TWIN_SIGHTS_V8(X)
 #undef X
     SIGHTS,
     FIRST_SIGHT_V3 = FROM_1,
@@ -317,7 +323,8 @@ enum sight {
     FIRST_RARE_SIGHT_V5 = VOTED_RIGHT,
     FIRST_SIGHT_V6 = FROM_5,
     FIRST_RARE_SIGHT_V6 = LEASE_INSERTED,
-    FIRST_SIGHT_V7 = FROM_6
+    FIRST_SIGHT_V7 = FROM_6,
+    FIRST_SIGHT_V8 = FROM_7
 };
 
 struct twin;

@@ -1,6 +1,6 @@
 /* wild.c: batches and bundles of wild logs. */
 #include "tests/twin/wild_v6.h"
-#include "tests/twin/wild_v7.h"
+#include "tests/twin/wild_v8.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -440,6 +440,7 @@ bool wild_next(struct wild *w, struct played_batch *b)
         wild_say(w, &d);
         if (scripted) w->phase_at++;
     }
+    if (w->reaches_8) wild_refer(w);
     if (at_3(w)) wild_offer_fees(w);
     order_bundles(b);
     if (!scripted && one_in(w, 30)) spoil(w, b);

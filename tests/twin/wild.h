@@ -128,6 +128,7 @@ struct wild {
     bool reaches_5;         /* wild_v5.h */
     uint32_t tuned_v5;      /* as tuned_v3 */
     bool reaches_7;         /* wild_v7.h; reaches_6 is then set too */
+    bool reaches_8;         /* wild_v8.h; reaches_7 is then set too */
     bool reaches_6;         /* wild_v6.h; reaches_5 is then set only with a theme of 5.0.0 */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;

@@ -25,7 +25,7 @@ void fill_report(struct wild *w, struct draft *d, int validator)
     e->window_end = current_window(w);
     e->sequence = head_number(w, "sequence");
     e->root = thing(w, "root", below(w, 2));
-    e->version = w->relives || one_in(w, 2) ? DSDN_PROTOCOL(w->reaches_7 ? 7 : 6, 0, 0) : DSDN_PROTOCOL(4, 0, 0);
+    e->version = w->relives || one_in(w, 2) ? DSDN_PROTOCOL(w->reaches_7 ? last_major(w) : 6, 0, 0) : DSDN_PROTOCOL(4, 0, 0);
     e->price = price && !one_in(w, 8) ? price + below(w, 9) : 0;
     e->electricity = a_cost(w);
     e->storage = a_cost(w);

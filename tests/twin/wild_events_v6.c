@@ -168,7 +168,8 @@ static void aim(struct wild *w, struct draft *d, const struct fact *object)
 void make_theft(struct wild *w, struct draft *d)
 {
     const struct fact *object = some_having(w, "object", "locked_ms");
-    int event = (int)below(w, dsdn_event_table.event_cnt);
+    int event = (int)below(w, dsdn_event_table.event_cnt - 1);
+    event += event >= dsdn_EVENT_reference_given; /* it is about no object */
     if (one_in(w, 4) && dsdn_event_table.events[event].author != DSDN_AUTHOR_NONE) {
         wild_empty(w, d, event);
         for (unsigned i = 0; i < 4; i++) wild_bend(w, d);

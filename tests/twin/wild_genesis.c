@@ -1,6 +1,6 @@
 /* wild_genesis.c: what a wild log is about, its genesis, and what founders change of it. */
 #include "tests/twin/wild_v6.h"
-#include "tests/twin/wild_v7.h"
+#include "tests/twin/wild_v8.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -224,7 +224,10 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     w->reaches_5 = seed >= first_seed_v5;
     w->reaches_6 = seed >= first_seed_v6;
     w->reaches_7 = seed >= first_seed_v7;
-    if (w->reaches_7)
+    w->reaches_8 = seed >= first_seed_v8;
+    if (w->reaches_8)
+        wild_plan_v8(w);
+    else if (w->reaches_7)
         wild_plan_v7(w);
     else if (w->reaches_6)
         wild_plan_v6(w);

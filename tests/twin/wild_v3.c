@@ -10,7 +10,7 @@ bool at_3(struct wild *w)
 
 uint16_t last_major(const struct wild *w)
 {
-    return w->reaches_7 ? 7 : w->reaches_6 ? 6 : w->reaches_5 ? 5 : w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
+    return w->reaches_8 ? 8 : w->reaches_7 ? 7 : w->reaches_6 ? 6 : w->reaches_5 ? 5 : w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
 }
 
 uint64_t wild_height(struct wild *w)
@@ -214,7 +214,7 @@ static uint64_t gas_needed(const struct played_bundle *bundle)
     for (uint32_t i = 0; i < bundle->event_cnt; i++) {
         const struct played_event *e = &bundle->events[i];
         uint8_t varint[8];
-        gas += e->type == 0x080F ? 0 : e->type == 0x0207 ? 27000 : e->type == 0x0901 ? 50000 : 5000;
+        gas += e->type == 0x080F ? 0 : e->type == 0x0207 ? 27000 : e->type == 0x0901 ? 50000 : e->type == 0x003A ? 20000 : 5000;
         gas += 16 * (3 + (uint64_t)(dsdn_varint_put(varint, e->len) - varint) + e->len);
     }
     return gas;

@@ -169,8 +169,9 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
     uint32_t next = step->kind == DSDN_STEP_NONCE ? b->first_op : step->number + 1;
     if (step->kind == DSDN_STEP_EVENT) {
         const struct dsdn_op *op = &e->batch->ops[step->number];
-        bool offer = op->event == dsdn_EVENT_fee_offered && b->op_cnt > 1; /* it would double the length of a history */
-        if (!offer) record_event(e, op, b->bundle.author, e->last.first_event + step->number);
+        /* These would double the length of a history. */
+        bool is_envelope = (op->event == dsdn_EVENT_fee_offered || op->event == dsdn_EVENT_reference_given) && b->op_cnt > 1;
+        if (!is_envelope) record_event(e, op, b->bundle.author, e->last.first_event + step->number);
         movement_after(e, b->bundle.author, e->last.first_event + step->number);
     }
     if (next < b->first_op + b->op_cnt) {
