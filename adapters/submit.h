@@ -3,7 +3,7 @@
  * blob.Submit has no id that a client could choose, and its answer can be lost while the transaction is not.
  * So a submission is one sending, and it ends only when its end is certain: DONE when the blobs were read in
  * a block, FAILED when they are in none and can come into none any more.  Only then may the same blobs be
- * posted again, unless the caller prefers paying a small fee twice to waiting (repost_fee_max).
+ * posted again, unless the caller prefers the risk of paying twice to waiting (repost_fee_max).
  *
  * What is certain when: a mempool keeps a transaction for 36 blocks (celestia-app, default_overrides.go), and
  * as long as a call is open the node hands one that fell out in again, with a new life.  So the head is asked
@@ -90,9 +90,11 @@ struct dsdn_submitter_options {
     struct dsdn_da_post_options post;
     uint32_t window; /* after so many heights without the blobs they may be posted again, and can then land
                         twice; 0: DSDN_SUBMIT_WINDOW, when they cannot */
-    /* After an unknown outcome, blobs are posted again after DSDN_SUBMIT_WINDOW_SHORT heights as long as the fees
-     * that could then be paid twice stay within this many utia together.  0: never. */
+    /* After an unknown outcome, blobs are posted again after DSDN_SUBMIT_WINDOW_SHORT heights if repost.h allows that,
+     * with an advance of this many utia.  A call that stays unanswered for 8 blocks and 20 s is then ended too.
+     * 0: never. */
     uint64_t repost_fee_max;
+    uint32_t pause_max_ms; /* after failures in a row; 0: a minute */
     uint64_t seed;       /* of the pauses; 0: from the system */
     /* makes the record of the open submission durable; its code is passed on and nothing is sent.  len 0:
      * there is none open any more.  NULL: no record. */
@@ -109,7 +111,7 @@ int dsdn_submitter_new(struct dsdn_da *da, const struct dsdn_submitter_options *
 void dsdn_submitter_free(struct dsdn_submitter *submitter);
 
 /* dsdn_submitter_free_to_post: no submission is open, and the pause after one that failed is over.  The pause
- * doubles from a block to a minute. */
+ * doubles from a block to pause_max_ms. */
 bool dsdn_submitter_free_to_post(const struct dsdn_submitter *submitter);
 
 /* dsdn_submitter_post begins to post blobs, in this order, all in one transaction; they are copied.

@@ -1,5 +1,6 @@
 #include "adapters/submit.h"
 
+#include "adapters/repost.h"
 #include "log/timing/block_time.h"
 #include "net/backoff.h"
 #include "net/clock.h"
@@ -10,6 +11,8 @@
 enum {
     PAUSE_MIN_MS = 3000, /* at least a block */
     PAUSE_MAX_MS = 60000,
+    PATIENCE_MS = 20000, /* a call is given up only when it has been open for this long ... */
+    PATIENCE_HEIGHTS = 8, /* ... and for so many blocks */
     SPAN = 16, /* heights over which the block time is taken */
     HEAD_AGAIN_MS = 60000 /* a head that cannot be reached may have been a false one */
 };
@@ -21,8 +24,10 @@ struct dsdn_submitter {
     bool recorded;           /* a record of the open submission is kept */
     uint64_t not_before_ms;  /* the next submission */
     uint64_t head_ms;        /* the next question for the head */
-    uint64_t at_risk;        /* fees of submissions that were given up early and may still land ... */
-    uint64_t at_risk_until;  /* ... up to this height */
+    uint64_t sent_ms;        /* of the last call */
+    uint64_t patience_ms;    /* with an open call; it grows on a slow link, whose uploads would otherwise never end */
+    bool gives_up_early;     /* the open submission has the short window, and can land after it */
+    struct repost repost;
     struct dsdn_da_head span; /* where the present span began */
     uint64_t block_ms;        /* of the last one */
     struct dsdn_submitter_trouble trouble;
@@ -37,6 +42,8 @@ int dsdn_submitter_new(struct dsdn_da *da, const struct dsdn_submitter_options *
     *submitter = NULL;
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a submitter");
     s->options = *options;
+    s->repost.advance_utia = options->repost_fee_max;
+    s->patience_ms = PATIENCE_MS;
     int rc = da->ops->post_open(da, &options->post, &s->post, error);
     if (rc) {
         free(s);
@@ -115,15 +122,17 @@ static void follow_block_time(struct dsdn_submitter *s, const struct dsdn_da_hei
     if (waits_in_full && s->state.window < full_window(s)) s->state.window = full_window(s);
 }
 
+static bool may_risk(const struct dsdn_submitter *s)
+{
+    return s->state.fee && repost_allows(&s->repost);
+}
+
 static void shorten(struct dsdn_submitter *s)
 {
     if (s->options.window && s->state.window > s->options.window) s->state.window = s->options.window;
     if (s->state.phase != DSDN_SUBMIT_LOOKING || s->state.window <= DSDN_SUBMIT_WINDOW_SHORT) return;
-    if (s->state.read_to > s->at_risk_until) s->at_risk = 0;
-    if (s->state.meaning.outcome != DSDN_OUTCOME_UNKNOWN || !s->state.fee || s->state.fee > s->options.repost_fee_max - s->at_risk)
-        return;
-    s->at_risk += s->state.fee;
-    s->at_risk_until = s->state.read_to + full_window(s);
+    if (s->state.meaning.outcome != DSDN_OUTCOME_UNKNOWN || !may_risk(s)) return;
+    s->gives_up_early = true;
     s->state.window = DSDN_SUBMIT_WINDOW_SHORT;
 }
 
@@ -159,7 +168,9 @@ bool dsdn_submitter_free_to_post(const struct dsdn_submitter *s)
 static uint64_t next_pause(struct dsdn_submitter *s)
 {
     uint64_t pause = s->post->pause_ms > PAUSE_MIN_MS ? s->post->pause_ms : PAUSE_MIN_MS;
-    pause = backoff_after(s->trouble.cnt, pause, PAUSE_MAX_MS);
+    uint64_t most = s->options.pause_max_ms ? s->options.pause_max_ms : PAUSE_MAX_MS;
+    if (most < pause) most = pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
+    pause = backoff_after(s->trouble.cnt, pause, most);
     s->random ^= s->random << 13;
     s->random ^= s->random >> 7;
     s->random ^= s->random << 17;
@@ -174,6 +185,7 @@ static int send_call(struct dsdn_submitter *s, uint64_t head, struct dsdn_error 
     int rc = s->options.save ? s->options.save(s->options.self, record, len, error) : DSDN_OK;
     if (!rc) {
         s->recorded = true;
+        s->sent_ms = now_ms(s);
         rc = s->post->ops->send(s->post, error);
     }
     if (rc) s->state = before; /* nothing was sent */
@@ -189,15 +201,42 @@ static void note_trouble(struct dsdn_submitter *s)
 }
 
 /* Call it where an open submission may just have failed: the next one can begin before dsdn_submitter_run. */
-static void note_false_height(struct dsdn_submitter *s)
+static void note_failure(struct dsdn_submitter *s)
 {
-    if (s->state.phase == DSDN_SUBMIT_FAILED && s->state.returned) note_trouble(s);
+    if (s->state.phase != DSDN_SUBMIT_FAILED) return;
+    if (s->state.returned) note_trouble(s);
+    if (!s->gives_up_early) return;
+    struct repost_risk risk = {.last_height = s->state.ended + full_window(s), .utia = s->state.fee};
+    memcpy(risk.commitment, s->state.commitments[0], 32);
+    repost_risk(&s->repost, &risk);
+    s->gives_up_early = false;
+}
+
+/* A request can be lost while its connection stays open.  Its timeout is three minutes. */
+static bool has_lost_patience(const struct dsdn_submitter *s)
+{
+    return s->state.phase == DSDN_SUBMIT_SENT && s->state.read_to >= s->state.head0 + PATIENCE_HEIGHTS &&
+           now_ms(s) - s->sent_ms >= s->patience_ms && may_risk(s);
+}
+
+/* False while the call goes on, or when there is none. */
+static bool end_call(struct dsdn_submitter *s, struct dsdn_da_result *result)
+{
+    if (s->post->ops->result(s->post, result)) return true;
+    if (!has_lost_patience(s)) return false;
+    s->post->ops->cancel(s->post);
+    s->patience_ms *= 2;
+    *result = (struct dsdn_da_result){
+        .meaning = {DSDN_OUTCOME_UNKNOWN, "no action needed; the blobs are posted again if they do not appear in a block"}};
+    dsdn_fail(&result->error, DSDN_E_AGAIN, "the node has not answered for %llu s, and the blobs are in no block up to %llu",
+              (unsigned long long)((now_ms(s) - s->sent_ms) / 1000), (unsigned long long)s->state.read_to);
+    return true;
 }
 
 static void take_answer(struct dsdn_submitter *s)
 {
     struct dsdn_da_result result;
-    if (!s->post->ops->result(s->post, &result)) return;
+    if (!end_call(s, &result)) return;
     bool seen = s->state.phase != DSDN_SUBMIT_SENT;
     dsdn_submit_answered(&s->state, result.meaning, result.height, &result.error);
     shorten(s);
@@ -221,7 +260,7 @@ static void take_head(struct dsdn_submitter *s, uint64_t head)
     s->head_ms = now_ms(s) + (height ? HEAD_AGAIN_MS : PAUSE_MIN_MS);
     if (!height || s->state.phase != DSDN_SUBMIT_LOOKING) return;
     dsdn_submit_ended(&s->state, height > head ? height : head);
-    note_false_height(s);
+    note_failure(s);
 }
 
 /* What follows from an end that the state machine came to. */
@@ -250,11 +289,18 @@ static void count_spent(struct dsdn_submitter *s, const struct dsdn_da_height *h
 void dsdn_submitter_saw(struct dsdn_submitter *s, const struct dsdn_da_height *height)
 {
     follow_block_time(s, height);
-    if (!is_open(s)) return;
+    const bool was_open = is_open(s);
+    shorten(s); /* earlier risks may have ended */
     dsdn_submit_saw(&s->state, height);
-    note_false_height(s);
-    if (s->state.phase != DSDN_SUBMIT_DONE) return;
+    const bool has_landed = was_open && s->state.phase == DSDN_SUBMIT_DONE;
+    if (has_landed) repost_prolong(&s->repost, s->state.commitments[0], height->height + full_window(s));
+    repost_saw(&s->repost, height, s->state.commitments, has_landed ? s->state.blob_cnt : 0, s->state.fee);
+    if (was_open) note_failure(s);
+    if (!has_landed) return;
     count_spent(s, height);
+    const uint64_t took_ms = s->sent_ms ? now_ms(s) - s->sent_ms : 0;
+    s->patience_ms = 2 * took_ms > PATIENCE_MS ? 2 * took_ms : PATIENCE_MS;
+    s->gives_up_early = false;
     s->trouble.cnt = 0;
     s->not_before_ms = 0;
 }

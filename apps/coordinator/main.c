@@ -264,7 +264,7 @@ static bool environment_has_da(void)
 int main(int argc, char **argv)
 {
     static struct settings s = {
-        .run = {.host = DAEMON_DEFAULTS(NULL), .repost_fee = 10000, .quorum_threshold = 67},
+        .run = {.host = DAEMON_DEFAULTS(NULL), .repost_fee = 100000, .quorum_threshold = 67},
         .api = {.fallback_type = "none", .reconcile_batch = 10, .reconcile_retries = 3, .reconcile_delay_ms = 1000},
         .da_network = "mainnet",
         .da_timeout_ms = 30000,

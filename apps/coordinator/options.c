@@ -317,8 +317,8 @@ static const struct cli_option options[] = {
      "a Celestia endpoint that needs no token, to publish for `dsdn init` (none)\n"
      "The route /network reports it.", NULL},
     {"repost-fee", 0, CLI_NUMBER, "UTIA", AT(run.repost_fee), 0, 1000000000, RUN | SERVE, "DA_REPOST_FEE", NULL,
-     "fees that may be paid twice, to repost 4 blocks after an unknown outcome instead of 44 (10000)\n"
-     "With 0, nothing is paid twice.", NULL},
+     "fees to risk beyond the recent cost, to repost 4 blocks after an unknown outcome instead of 44 (100000)\n"
+     "With 0, it always waits 44 blocks, and nothing is paid twice.", NULL},
     {"faucet-key", 0, CLI_TEXT, "FILE", AT(run.faucet_key), 0, 0, RUN | SERVE, NULL, "FILE",
      "run a faucet that gives away the tokens of this secret key (none)\n"
      "Only one coordinator, and no other program, should use the key.", NULL},

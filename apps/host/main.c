@@ -227,7 +227,7 @@ int main(int argc, char **argv)
         .validator = {.host = DAEMON_DEFAULTS("data"),
                       .relay_budget = VALIDATOR_RELAY_BUDGET,
                       .rerun_mb = VALIDATOR_RERUN_MB},
-        .coordinator = {.repost_fee = 10000, .quorum_threshold = 67},
+        .coordinator = {.repost_fee = 100000, .quorum_threshold = 67},
         .power = 10000000 * TOKEN,
         .expires_ms = UINT64_C(24) * 3600000,
         .network = {.profile = "mainnet", .protocol = DSDN_PROTOCOL_NEWEST, .level = GENESIS_LEVEL_DEFAULT}};

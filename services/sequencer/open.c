@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 enum { WINDOW_DEVNET = 4 /* heights: where fees are play money a batch may land twice sooner than be late */ };
+enum { POST_PAUSE_MAX_MS = 6000 /* everybody waits for the sequencer, so it notices soon that posting works again */ };
 
 static int load_key(const char *path, struct dsdn_sign_key *key, struct dsdn_error *error)
 {
@@ -55,6 +56,7 @@ static int open_submitter(struct sequencer *seq, struct dsdn_error *error)
     submitter.post.max_gas_price = o->max_gas_price_nano;
     if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
     submitter.repost_fee_max = o->repost_fee;
+    submitter.pause_max_ms = POST_PAUSE_MAX_MS;
     if (seq->da->token_readable && !dsdn_service_credential(o->host.token_file))
         dsdn_line(seq->lines, DSDN_WARN, "node", "other users can read the token in %s; run chmod 600 on it",
                   o->host.token_file);

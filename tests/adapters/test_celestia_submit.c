@@ -378,7 +378,7 @@ static void test_submission_window(void **state)
     devnet_stop(&d);
 }
 
-/* After an unknown outcome the wait is short for as long as the fees at risk stay within the bound together. */
+/* After an unknown outcome the wait is short for as long as the fees at risk stay within the advance. */
 static void test_small_fees_are_risked(void **state)
 {
     static const uint8_t bytes[300] = {1};
@@ -387,7 +387,7 @@ static void test_small_fees_are_risked(void **state)
     const struct {
         uint64_t bound;
         uint32_t windows[4];
-    } cases[] = {{0, {44, 44, 44, 44}}, {fee - 1, {44, 44, 44, 44}}, {fee, {4, 44, 4, 44}}, {2 * fee, {4, 4, 44, 4}}};
+    } cases[] = {{0, {44, 44, 44, 44}}, {fee - 1, {4, 41, 4, 41}}, {fee, {4, 4, 37, 4}}, {2 * fee, {4, 4, 4, 33}}};
     struct devnet d;
     (void)state;
     assert_int_equal(devnet_start(&d, &(struct devnet_options){.first_blocks = 3, .skip_auth = true}), 0);
@@ -422,7 +422,7 @@ static void test_small_fees_are_risked_after_a_restart(void **state)
     static const uint8_t name[1][32] = {{1}};
     const struct {
         uint32_t fee, window;
-    } cases[] = {{0, DSDN_SUBMIT_WINDOW}, {1000, DSDN_SUBMIT_WINDOW_SHORT}, {1001, DSDN_SUBMIT_WINDOW}};
+    } cases[] = {{0, DSDN_SUBMIT_WINDOW}, {1000, DSDN_SUBMIT_WINDOW_SHORT}, {1001, DSDN_SUBMIT_WINDOW_SHORT}};
     struct dsdn_da *da = posting_to("http://127.0.0.1:1", (const uint8_t[DSDN_NAMESPACE_LEN]){[19] = 't', 'e', 's', 't'});
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

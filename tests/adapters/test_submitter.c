@@ -274,6 +274,153 @@ static void only_an_unknown_outcome_shortens_the_window(void **state)
     assert_int_equal(submission->window, 0);
 }
 
+/* ---- reposting ---- */
+
+/* Reads a height with so many copies of the last submission's blob. */
+static void read_copies(uint32_t cnt)
+{
+    struct dsdn_da_blob blobs[2] = {{.bytes = filler, .len = 10}, {.index = 1, .bytes = filler, .len = 10}};
+    for (uint32_t i = 0; i < cnt; i++) memcpy(blobs[i].commitment, submission->commitments[0], 32);
+    dsdn_submitter_saw(submitter, &(struct dsdn_da_height){.height = ++height, .blobs = blobs, .blob_cnt = cnt});
+}
+
+/* Returns the number of heights that it takes to give the submission up. */
+static uint32_t lose_one(void)
+{
+    uint32_t cnt = 0;
+    http_fail(send_blob(), DSDN_HTTP_DROPPED);
+    run();
+    give_head(height);
+    for (; submission->phase == DSDN_SUBMIT_LOOKING; cnt++) read_empty(1);
+    return cnt;
+}
+
+static void land_some(uint32_t cnt)
+{
+    while (cnt--) {
+        send_blob();
+        read_copies(1);
+    }
+}
+
+static void losses_cost_four_blocks_as_far_as_the_recent_fees_cover_them(void **state)
+{
+    (void)state;
+    reopen_with(NULL, (struct dsdn_submitter_options){.repost_fee_max = 1});
+    assert_int_equal(lose_one(), 4);
+    assert_int_equal(lose_one(), 41); /* until the first can land no more */
+    read_empty(44);
+    land_some(2);
+    for (int i = 0; i < 3; i++) assert_int_equal(lose_one(), 4);
+    assert_true(lose_one() > 30);
+    read_empty(44);
+    for (int i = 0; i < 100; i++) {
+        assert_int_equal(lose_one(), 4);
+        land_some(1);
+    }
+    for (int i = 0; i < 200; i++) assert_int_equal(lose_one(), 4); /* what never lands costs nothing */
+}
+
+static void the_fees_of_earlier_days_cover_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t days = 1; days <= 2; days++) {
+        reopen_with(NULL, (struct dsdn_submitter_options){.repost_fee_max = 1});
+        land_some(1);
+        dsdn_submitter_saw(submitter, &(struct dsdn_da_height){.height = ++height, .time_ms = days * 86400000});
+        assert_int_equal(lose_one(), 4);
+        assert_int_equal(lose_one() == 4, days == 1);
+    }
+}
+
+static void a_wasted_advance_is_made_up_before_the_next_risk(void **state)
+{
+    (void)state;
+    reopen_with(NULL, (struct dsdn_submitter_options){.repost_fee_max = 100000});
+    for (int i = 0; i < 3; i++) assert_int_equal(lose_one(), 4);
+    send_blob();
+    read_copies(2);
+    read_copies(2);
+    for (int needed = 1; needed < 3; needed++) {
+        assert_int_equal(lose_one(), 44);
+        land_some(1);
+    }
+    assert_int_equal(lose_one(), 4);
+}
+
+/* Every answer is lost, and every sending lands after the same delay. */
+static void reposting_at_most_doubles_the_fees_under_congestion(void **state)
+{
+    enum { HEIGHTS = 2000 };
+    (void)state;
+    for (uint32_t delay = 1; delay <= 36; delay++) {
+        static struct dsdn_da_blob landing[HEAD + HEIGHTS + 40];
+        uint32_t sent = 0, needed = 0;
+        memset(landing, 0, sizeof landing);
+        reopen_with(NULL, (struct dsdn_submitter_options){.repost_fee_max = 1});
+        while (height < HEAD + HEIGHTS) {
+            if (submission->phase != DSDN_SUBMIT_LOOKING) {
+                needed += submission->phase != DSDN_SUBMIT_FAILED;
+                assert_int_equal(dsdn_submitter_post(submitter, &(struct dsdn_view){(uint8_t *)&needed, 4}, 1, NULL), 0);
+                run();
+                http_fail(http_next(), DSDN_HTTP_DROPPED);
+                run();
+                give_head(height);
+                landing[height + delay] = (struct dsdn_da_blob){.bytes = filler, .len = 4};
+                memcpy(landing[height + delay].commitment, submission->commitments[0], 32);
+                assert_true(++sent <= 2 * needed);
+            }
+            height++;
+            dsdn_submitter_saw(submitter, &(struct dsdn_da_height){.height = height, .blobs = &landing[height], .blob_cnt = 1});
+        }
+        assert_true(delay <= 4 ? sent == needed : sent > needed);
+    }
+}
+
+static void a_call_that_stays_unanswered_is_ended_with_growing_patience(void **state)
+{
+    (void)state;
+    send_blob();
+    now_ms += 100000;
+    read_empty(40);
+    run();
+    assert_int_equal(submission->phase, DSDN_SUBMIT_SENT); /* nothing may be paid twice */
+
+    reopen_with(NULL, (struct dsdn_submitter_options){.repost_fee_max = 100000});
+    for (uint64_t patience_ms = 20000; patience_ms <= 40000; patience_ms *= 2) {
+        send_blob();
+        read_empty(8);
+        now_ms += patience_ms - 1;
+        run();
+        assert_int_equal(submission->phase, DSDN_SUBMIT_SENT);
+        now_ms += 1;
+        give_head(height);
+        assert_contains(trouble->error.message, "the node has not answered for");
+        read_empty(4);
+        assert_int_equal(submission->phase, DSDN_SUBMIT_FAILED);
+    }
+    land_some(1);
+    send_blob();
+    now_ms += 20000;
+    read_empty(7);
+    run();
+    assert_int_equal(submission->phase, DSDN_SUBMIT_SENT);
+    read_empty(1);
+    run();
+    assert_int_equal(submission->phase, DSDN_SUBMIT_LOOKING);
+}
+
+static void the_pause_can_have_a_lower_limit(void **state)
+{
+    (void)state;
+    reopen_with(NULL, (struct dsdn_submitter_options){.pause_max_ms = 6000});
+    for (int i = 0; i < 10; i++) {
+        http_reply(send_blob(), 401, "");
+        run();
+        assert_pause(i ? 6000 : 3000);
+    }
+}
+
 static void faster_blocks_lengthen_the_window(void **state)
 {
     static const uint32_t cases[][2] = {{2600, 44}, {800, 143}, {6000, 44}, {100, 44}}; /* ms, heights */
@@ -457,6 +604,12 @@ int main(void)
         TEST(price_timeout_and_namespace_reach_the_node_and_the_accounts),
         TEST(a_result_that_is_no_height_is_an_unknown_outcome),
         TEST(only_an_unknown_outcome_shortens_the_window),
+        TEST(losses_cost_four_blocks_as_far_as_the_recent_fees_cover_them),
+        TEST(the_fees_of_earlier_days_cover_nothing),
+        TEST(a_wasted_advance_is_made_up_before_the_next_risk),
+        TEST(reposting_at_most_doubles_the_fees_under_congestion),
+        TEST(a_call_that_stays_unanswered_is_ended_with_growing_patience),
+        TEST(the_pause_can_have_a_lower_limit),
         TEST(faster_blocks_lengthen_the_window),
         TEST(a_false_height_is_trouble_as_soon_as_it_is_known),
         TEST(the_head_of_an_earlier_submission_does_not_count_on_avail),

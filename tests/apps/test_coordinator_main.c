@@ -335,7 +335,7 @@ static const struct field fields[] = {
 static const struct command_line lines[] = {
     {RUN, 0,
      "coordinator_run|.run.host.da=http://"
-     "d|.run.repost_fee=10000|.run.quorum_threshold=67|.sample.per_bundle=50"},
+     "d|.run.repost_fee=100000|.run.quorum_threshold=67|.sample.per_bundle=50"},
     {"FAILS=IO " RUN " --log-format json", 2,
      "\"level\":\"error\"|scripted failure|!dsdn-coordinator: error"},
     {RUN " --log-format xml", 1, "--log-format"},

@@ -59,7 +59,7 @@ static void set_defaults(struct daemon *d)
     switch (d->kind) {
     case DAEMON_COORDINATOR:
         d->options.coordinator = (struct coordinator_options){
-            .host = host, .key = d->key_file, .listen = HTTP_LISTEN, .public_url = d->url, .repost_fee = 10000, .quorum_threshold = 67};
+            .host = host, .key = d->key_file, .listen = HTTP_LISTEN, .public_url = d->url, .repost_fee = 100000, .quorum_threshold = 67};
         break;
     case DAEMON_VALIDATOR:
         d->options.validator = (struct validator_options){
