@@ -163,7 +163,8 @@ static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *e
     return rc ? rc : ledger_history_sync(history, error);
 }
 
-const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, on_apply, on_made, ledger_keys_may_sign, ledger_pool_count};
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, on_apply, on_made, ledger_keys_may_sign, ledger_pool_count,
+                                               ledger_pool_hurries};
 
 /* ---- following the log ---- */
 

@@ -31,7 +31,7 @@ static uint64_t gas_price_nano(const struct ledger *l)
     return o->gas_price_nano ? o->gas_price_nano : paid < limit ? paid : limit;
 }
 
-/* A batch that has no transaction of a priority key is published for the others alone. */
+/* A batch that has no transaction of a priority key is published for the others alone, and so is a hurried one. */
 static uint64_t utia_without_priority(const struct ledger *l, const struct dsdn_prepared *batch)
 {
     uint64_t bytes = 0;
@@ -44,7 +44,8 @@ static uint64_t utia_without_priority(const struct ledger *l, const struct dsdn_
         else
             bytes += DSDN_BUNDLE_LEN + b->events_len;
     }
-    return bytes ? dsdn_spending_for(bytes, !is_shared, gas_price_nano(l)) : 0;
+    const bool is_hurried = l->pool.limit_utia && l->pool.hurried_next == batch->batch.header.sequence + 1;
+    return bytes || is_hurried ? dsdn_spending_for(bytes, !is_shared || is_hurried, gas_price_nano(l)) : 0;
 }
 
 static void allow_the_rest(const struct ledger *l)
@@ -70,6 +71,17 @@ void ledger_pool_count(void *self, const struct dsdn_prepared *batch)
     spent->next = h->sequence + 1;
     l->pool.unsaved |= utia || new_hours;
     allow_the_rest(l);
+}
+
+/* With a limit of 0, only priority keys publish, so the deadlines are theirs. */
+bool ledger_pool_hurries(void *self, const struct dsdn_state *s)
+{
+    struct ledger *l = self;
+    struct ledger_pool *p = &l->pool;
+    const bool hurries = ledger_hurry_wanted(&p->hurry, s) &&
+                         (!p->limit_utia || spent_utia(p) + dsdn_spending_for(0, true, gas_price_nano(l)) <= p->limit_utia);
+    p->hurried_next = hurries ? dsdn_head(s)->sequence + 1 : 0;
+    return hurries;
 }
 
 /* ---- DATA/spent ---- */

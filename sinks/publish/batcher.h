@@ -21,7 +21,7 @@ struct dsdn_batcher_limits {
 
 enum dsdn_batch_reason {
     DSDN_BATCH_NOT_DUE = 0,
-    DSDN_BATCH_BACKLOG, /* deadlines: an empty batch that drains them */
+    DSDN_BATCH_BACKLOG, /* deadlines: a batch that drains them, even an empty one */
     DSDN_BATCH_FULL,    /* as much waits as one batch takes */
     DSDN_BATCH_DELAY,   /* a bundle has waited long enough */
     DSDN_BATCH_DIRECT,  /* likewise, a direct bundle of the primary */
@@ -35,7 +35,7 @@ struct dsdn_batcher_facts {
     const struct dsdn_pool_stats *pool;
     uint32_t direct;    /* direct bundles that a batch would begin with */
     uint32_t authority; /* events of the authority itself */
-    bool backlog;       /* as dsdn_direct_selection says */
+    bool backlog;       /* as dsdn_direct_selection says, or a ledger hurries for its deadlines */
     size_t bytes_limit; /* of a body, by batch_max */
     uint64_t now_ms;
     uint64_t made_ms;    /* when the newest batch was made, or the publisher started */

@@ -22,6 +22,8 @@ struct dsdn_ledger_hooks {
     bool (*may_sign)(const void *self);
     /* Called for each batch that will be posted, also one that an earlier process has signed. */
     void (*spends)(void *self, const struct dsdn_prepared *batch);
+    /* Whether this state has overdue deadlines that are worth a batch at once.  NULL: never. */
+    bool (*hurries)(void *self, const struct dsdn_state *s);
 };
 
 /* The hooks outlive the publisher, and get dsdn_publisher_options.self. */

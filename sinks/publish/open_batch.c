@@ -420,6 +420,7 @@ static enum dsdn_batch_reason reason_to_close(const struct dsdn_publisher *p,
     pool.waiting_bytes += load->bytes;
     pool.waiting_events += load->pool_events;
     const struct dsdn_batcher_facts facts = {.pool = &pool,
+                                             .backlog = publisher_hurries(p),
                                              .bytes_limit = limits.bytes_max,
                                              .now_ms = view->now_ms,
                                              .made_ms = p->made_ms,

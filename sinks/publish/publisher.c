@@ -268,6 +268,7 @@ void publisher_note_made(struct dsdn_publisher *p, const struct dsdn_publisher_v
     const struct dsdn_batch *batch = &p->prepared.batch;
     publisher_flight_add(p, &batch->header, batch->hash, len);
     p->made++;
+    p->hurries = false;
     p->made_ms = p->flight[p->flight_cnt - 1].made_ms = view->now_ms;
     p->waiting_ms = UINT64_MAX;
     tell(p, &p->prepared, reason, false);
@@ -391,7 +392,7 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
     struct dsdn_batcher_facts facts = {.pool = &pool,
                                        .direct = p->selection.cnt,
                                        .authority = own,
-                                       .backlog = p->selection.backlog,
+                                       .backlog = p->selection.backlog || publisher_hurries(p),
                                        .bytes_limit =
                                            (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN,
                                        .now_ms = view->now_ms,
@@ -439,6 +440,8 @@ static int make_all(struct dsdn_publisher *p, const struct dsdn_publisher_view *
                     struct dsdn_error *error)
 {
     bool made = true;
+    if (p->ledger && p->ledger->hurries && !dsdn_engine_load(p->ahead))
+        p->hurries = p->ledger->hurries(p->options.self, dsdn_engine_state(p->ahead));
     int rc = p->open ? open_batch_step(p, view, &made, error) : DSDN_OK;
     while (!rc && made) {
         if (!publisher_has_room(p)) {

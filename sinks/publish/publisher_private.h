@@ -33,6 +33,7 @@ struct dsdn_publisher {
     uint64_t not_before; /* height: FRESH_LOCK */
     bool fresh_lock, posting, late;
     bool has_closed_for_post; /* an open batch was closed to go along with the next submission */
+    bool hurries;             /* the ledger wants the next batch, or the open one, at once */
     uint32_t posted_cnt;
     uint64_t posted_height; /* the follower reads up to there before anything is posted */
     enum dsdn_publisher_state state;
@@ -58,6 +59,12 @@ static inline uint64_t publisher_last_countable(uint64_t origin_height, uint64_t
 static inline bool publisher_has_room(const struct dsdn_publisher *p)
 {
     return p->flight_cnt < DSDN_PUBLISHER_FLIGHT && p->flight_bytes < DSDN_PUBLISHER_FLIGHT_BYTES;
+}
+
+/* Half of the flight is left to transactions, which need its room when posting is slow. */
+static inline bool publisher_hurries(const struct dsdn_publisher *p)
+{
+    return p->hurries && p->flight_cnt < DSDN_PUBLISHER_FLIGHT / 2;
 }
 
 /* ---- publisher.c ---- */

@@ -3,6 +3,7 @@
 #include "statemachine/engine/guard.h"
 #include "statemachine/engine/hooks.h"
 #include "statemachine/engine/rule_watch.h"
+#include "statemachine/overdue.h"
 #include "statemachine/rules.h"
 #include "statemachine/state/sparse.h"
 
@@ -190,6 +191,17 @@ uint32_t dsdn_deadlines_due(const struct dsdn_state *s, const struct dsdn_tick *
         while (due < limit && due_next(&w) != DSDN_NO_ROW) due++;
     }
     return due;
+}
+
+uint32_t dsdn_deadlines_overdue(const struct dsdn_state *s, uint32_t limit)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(s);
+    const struct dsdn_header newest = {.sequence = head->sequence,
+                                       .time_ms = head->time_ms,
+                                       .origin = {.height = head->origin_height, .time_ms = head->origin_time},
+                                       .cursor = {head->cursor_height, head->cursor_index}};
+    const struct dsdn_tick tick = dsdn_tick_of(s, &newest);
+    return dsdn_deadlines_due(s, &tick, limit);
 }
 
 uint32_t dsdn_deadlines_kept(const struct dsdn_state *s, uint32_t limit)
