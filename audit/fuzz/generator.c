@@ -1,6 +1,7 @@
 /* generator.c: makes payloads of the values of sources.c, and keeps what those need to know. */
 #include "audit/fuzz/sources.h"
 
+#include "log/choice.h"
 #include "statemachine/rules.h"
 
 #include <assert.h>
@@ -221,10 +222,28 @@ static void put_count(struct move *m, uint32_t count)
     put(m, bytes, (size_t)(dsdn_varint_put(bytes, count) - bytes));
 }
 
-static void put_number(struct move *m, const struct dsdn_field *f, uint64_t *number)
+/* Rules reject a number that an enumeration lacks before they do anything else, so it is seldom worth an event.  A
+ * single name, as for a limit of 0, makes no enumeration. */
+static void prefer_named(struct scene *s, const struct dsdn_field *f, uint64_t *number)
+{
+    enum { UNNAMED_ONE_IN = 16 };
+    struct dsdn_choices all = dsdn_choices_of(f->doc);
+    struct dsdn_view name;
+    uint32_t cnt = 0;
+    if (!all.declared || dsdn_choice_name(f->doc, *number, &name)) return;
+    for (uint64_t named; dsdn_choices_next(&all, &named, &name);) cnt++;
+    if (cnt < 2 || scene_one_in(s, UNNAMED_ONE_IN)) return;
+    all = dsdn_choices_of(f->doc);
+    for (uint32_t left = 1 + scene_below(s, cnt); left; left--) dsdn_choices_next(&all, number, &name);
+}
+
+static void put_number(struct generator *g, struct move *m, const struct dsdn_field *f, uint64_t *number)
 {
     const struct dsdn_kind_info *kind = &dsdn_kinds[f->kind];
-    if (kind->form == DSDN_FORM_NUMBER && !kind->is_signed) *number %= dsdn_field_max(f) + 1;
+    const bool is_bounded = kind->form == DSDN_FORM_NUMBER && !kind->is_signed;
+    if (is_bounded) *number %= dsdn_field_max(f) + 1;
+    prefer_named(g->scene, f, number);
+    if (is_bounded) *number %= dsdn_field_max(f) + 1; /* a name may stand for too much */
     if (kind->form == DSDN_FORM_AMOUNT) put(m, &(uint8_t){0}, 1);
     put(m, number, kind->form == DSDN_FORM_AMOUNT ? sizeof *number : kind->width);
 }
@@ -262,7 +281,7 @@ static void put_value(struct generator *g, struct move *m, const struct dsdn_fie
     struct choice c = {.habit = habit_of(g, m, f)};
     source_draw(g, &c);
     if (c.habit->class == CLASS_NUMBER)
-        put_number(m, f, &c.value.number);
+        put_number(g, m, f, &c.value.number);
     else if (c.habit->class == CLASS_BYTES)
         put_bytes(m, f, &c.value);
     else if (dsdn_kinds[f->kind].width == MOVE_SIGNATURE_LEN)

@@ -1,5 +1,6 @@
-#include "log/choice.h"
+#include "log/choice_text.h"
 
+#include <stdio.h>
 #include <strings.h>
 
 static bool digit(char c)
@@ -93,4 +94,22 @@ bool dsdn_choice_number(const char *doc, const char *name, size_t len, uint64_t 
     for (struct dsdn_view is; dsdn_choices_next(&all, number, &is);)
         if (is.len == len && strncasecmp((const char *)is.bytes, name, len) == 0) return true;
     return false;
+}
+
+bool dsdn_choice_list(const char *doc, char out[DSDN_CHOICE_LIST_MAX])
+{
+    struct dsdn_choices all = dsdn_choices_of(doc);
+    struct dsdn_view name;
+    size_t len = 0;
+    *out = 0;
+    if (!all.at || (!all.declared && describes_a_count(all.at))) return false;
+    for (uint64_t number; dsdn_choices_next(&all, &number, &name);) {
+        const char *comma = len ? ", " : "";
+        if (len + name.len + sizeof ", \"\", ..." > DSDN_CHOICE_LIST_MAX) {
+            snprintf(out + len, DSDN_CHOICE_LIST_MAX - len, "%s...", comma);
+            break;
+        }
+        len += (size_t)snprintf(out + len, DSDN_CHOICE_LIST_MAX - len, "%s\"%.*s\"", comma, (int)name.len, (const char *)name.bytes);
+    }
+    return true;
 }

@@ -1,4 +1,5 @@
 /* json_read.c: events from JSON (json.h): the values of a document, walked along a descriptor's fields. */
+#include "log/choice_text.h"
 #include "log/json.h"
 #include "log/json_value.h"
 #include "log/kind.h"
@@ -35,7 +36,7 @@ static bool bad(struct reader *r, const struct path *path, const char *format, .
     __attribute__((format(printf, 3, 4)));
 static bool bad(struct reader *r, const struct path *path, const char *format, ...)
 {
-    char where[128], what[160];
+    char where[128], what[256];
     va_list args;
     va_start(args, format);
     vsnprintf(what, sizeof what, format, args);
@@ -92,6 +93,30 @@ static bool read_decimal(struct reader *r, bool is_signed, json_t *v, const stru
                    is_signed ? "a signed" : "an unsigned");
     uint8_t *to = take(r, path, 8);
     if (to) dsdn_store64(to, bits);
+    return to != NULL;
+}
+
+/* Digits in quotes stay a number, whatever the names are. */
+static bool is_word(json_t *v)
+{
+    return json_is_string(v) && strspn(json_string_value(v), "-0123456789") < json_string_length(v);
+}
+
+/* A number, or the name of one if the field is an enumeration. */
+static bool read_integer(struct reader *r, const struct dsdn_field *f, json_t *v, const struct path *path)
+{
+    const struct dsdn_kind_info *kind = &dsdn_kinds[f->kind];
+    const bool is_small = kind->form == DSDN_FORM_NUMBER;
+    char names[DSDN_CHOICE_LIST_MAX];
+    uint64_t number;
+    if (!is_word(v) || !dsdn_choice_list(f->doc, names))
+        return is_small ? read_number(r, f, v, path) : read_decimal(r, kind->is_signed, v, path);
+    if (!dsdn_choice_number(f->doc, json_string_value(v), json_string_length(v), &number))
+        return bad(r, path, "expected a whole number or one of %s", names);
+    if (number > (is_small ? dsdn_field_max(f) : kind->is_signed ? INT64_MAX : UINT64_MAX))
+        return bad(r, path, "this name stands for %llu, which the field cannot hold", (unsigned long long)number);
+    uint8_t *to = take(r, path, kind->width);
+    if (to) memcpy(to, &number, kind->width);
     return to != NULL;
 }
 
@@ -169,8 +194,8 @@ static bool read_value(struct reader *r, const struct dsdn_field *f, json_t *v, 
         if (!present) return true;
     }
     switch (kind->form) {
-    case DSDN_FORM_NUMBER: return read_number(r, f, v, path);
-    case DSDN_FORM_DECIMAL: return read_decimal(r, kind->is_signed, v, path);
+    case DSDN_FORM_NUMBER:
+    case DSDN_FORM_DECIMAL: return read_integer(r, f, v, path);
     case DSDN_FORM_HEX: return read_hex(r, kind->width, v, path);
     case DSDN_FORM_AMOUNT: return read_amount(r, v, path);
     case DSDN_FORM_TEXT: return read_text(r, f, v, path);

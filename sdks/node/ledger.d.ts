@@ -16,9 +16,12 @@ export interface Field {
   /** The first version of the event that has this field; 1 if absent. */
   since?: number;
   fields?: Field[];
+  values?: NamedValue[];
 }
+/** A value of an enumeration. From 2^53 on, it is a string. */
+export interface NamedValue { name: string; value: number | string }
 export interface EventType { name: string; doc: string; type: number; version: number; fields: Field[] }
-export interface Column { name: string; doc: string; kind: string; max: number; key: boolean; added: boolean }
+export interface Column { name: string; doc: string; kind: string; max: number; key: boolean; added: boolean; values?: NamedValue[] }
 export interface Index { name: string; columns: string[] }
 export interface Schema {
   genesis: string;

@@ -2,6 +2,7 @@
  * force. */
 #include "services/ledger/ledger.h"
 
+#include "log/choice_text.h"
 #include "log/kind.h"
 #include "statemachine/references.h"
 #include "statemachine/rules.h"
@@ -55,6 +56,34 @@ static void write_flag(struct dsdn_text *t, const char *key, bool value)
     dsdn_text_bool(t, value);
 }
 
+/* Nothing, unless the description declares an enumeration.  A number that JavaScript would round is a string. */
+static void write_values(struct dsdn_text *t, const char *doc)
+{
+    char names[DSDN_CHOICE_LIST_MAX];
+    struct dsdn_choices all = dsdn_choices_of(doc);
+    struct dsdn_view name;
+    if (!dsdn_choice_list(doc, names)) return;
+    open_list(t, "values");
+    for (uint64_t number; dsdn_choices_next(&all, &number, &name);) {
+        dsdn_text_open(t, '{');
+        dsdn_text_key(t, "name");
+        dsdn_text_bytes(t, name.bytes, name.len);
+        dsdn_text_key(t, "value");
+        if (number >> 53)
+            dsdn_text_decimal(t, number, false);
+        else
+            dsdn_text_u64(t, number);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
+static bool is_number(enum dsdn_column_kind kind)
+{
+    return kind == DSDN_COLUMN_u8 || kind == DSDN_COLUMN_u16 || kind == DSDN_COLUMN_u32 || kind == DSDN_COLUMN_u64 ||
+           kind == DSDN_COLUMN_i64 || kind == DSDN_COLUMN_time || kind == DSDN_COLUMN_height;
+}
+
 static void write_fields(struct dsdn_text *t, const struct dsdn_field *fields, uint8_t version)
 {
     open_list(t, "fields");
@@ -70,6 +99,7 @@ static void write_fields(struct dsdn_text *t, const struct dsdn_field *fields, u
         write_flag(t, "optional", kind->optional);
         if (kind->form == DSDN_FORM_NUMBER) dsdn_text_member_u64(t, "max", dsdn_field_max(f));
         if (!kind->width && kind->form != DSDN_FORM_AMOUNT) dsdn_text_member_u64(t, "max", f->max);
+        if (kind->form == DSDN_FORM_NUMBER || kind->form == DSDN_FORM_DECIMAL) write_values(t, f->doc);
         if (kind->form == DSDN_FORM_RECORDS) write_fields(t, dsdn_record_fields(f->record), UINT8_MAX);
         dsdn_text_close(t, '}');
     }
@@ -134,6 +164,7 @@ static void write_table(struct dsdn_text *t, const struct dsdn_table_desc *table
         dsdn_text_member_u64(t, "max", column->max);
         write_flag(t, "key", column->key);
         write_flag(t, "added", column->added);
+        if (is_number(column->kind)) write_values(t, column->doc);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');

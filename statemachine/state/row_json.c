@@ -1,5 +1,6 @@
 #include "statemachine/row_json.h"
 
+#include "log/choice_text.h"
 #include "log/typed.h"
 
 #include <stdio.h>
@@ -135,6 +136,19 @@ static bool parse_signed(const char *text, size_t len, uint8_t out[8])
     return magnitude <= (uint64_t)INT64_MAX + negative;
 }
 
+/* A value of an enumeration.  Its name is percent-encoded like any text. */
+static bool parse_name(const struct dsdn_column *c, const char *text, size_t len, uint32_t width, uint8_t *out)
+{
+    uint8_t name[256];
+    uint64_t number;
+    if (!parse_text(text, len, sizeof name, name)) return false;
+    size_t name_len = sizeof name;
+    while (name_len && !name[name_len - 1]) name_len--;
+    if (!dsdn_choice_number(c->doc, (const char *)name, name_len, &number)) return false;
+    for (uint32_t i = width; i-- > 0; number >>= 8) out[i] = (uint8_t)number;
+    return !number;
+}
+
 uint32_t dsdn_column_key_width(const struct dsdn_column *c)
 {
     return c->key || !kinds[c->kind].width ? c->max : kinds[c->kind].width;
@@ -158,6 +172,12 @@ int dsdn_column_parse(const char *where, const struct dsdn_column *c, const char
         return dsdn_typed_hex(what, text, len, out, is_shorter ? len / 2 : width, error);
     }
     if (good) return DSDN_OK;
+    char names[DSDN_CHOICE_LIST_MAX];
+    if (key_form(c) != TEXT && dsdn_choice_list(c->doc, names)) {
+        if (parse_name(c, text, len, width, out)) return DSDN_OK;
+        return dsdn_fail(error, DSDN_E_USAGE, "%s: \"%.*s\" is not a valid %s; use a number or one of %s", where,
+                         (int)(len < 48 ? len : 48), text, c->name, names);
+    }
     return dsdn_fail(error, DSDN_E_USAGE, "%s: \"%.*s\" is not a valid %s", where, (int)(len < 160 ? len : 160), text, c->name);
 }
 

@@ -31,7 +31,7 @@ explains 1 rules::attempt "attempt to add with overflow" src/lib.rs:
 explains 2 rules::attempt "two lines"
 explains 3 "two loops over all()"
 explains 4 "the time overflows"
-explains 5 "not a value of Trial"
+explains 5 NOT_IN_ENUMERATION "no value of its enumeration"
 explains 7 rules::attempt
 
 sed -i s/corners/large_cell/ mistakes/story.txt
@@ -132,6 +132,27 @@ cat out err >said
 says "has no pending deadline expiry" said
 sed -i '/^pending/d' office/story.txt
 ends 0 replay fixture fuzz office --seed 1 --events 2000
+
+# ---- an unknown value of an enumeration neither stops the fuzzer, nor hides an overflow in the same event
+cat >totals.rs <<'END'
+#![no_std]
+use dsdn_ledger::*;
+ledger! { name: totals, rules: 1, strict_since: 1, tables: [Total], events: [Issued => issue], }
+enumeration! { Source { Wind, Solar } }
+table! { Total = 0x1E01 { key { source: Source } columns { issued: u64 } } }
+event! { Issued = 0x1E01 { source: Source, quantity: u64 } inserts { Total: 1 } }
+fn issue(_: &Context, e: Issued) -> Outcome {
+    let total = Total::get_or_new(e.source);
+    Total { issued: total.issued.saturating_add(e.quantity), ..total }.put();
+    Ok(())
+}
+END
+succeeds rust_module rules.wasm <totals.rs
+ends 0 replay fixture fuzz --seed 1 --events 2000
+succeeds rust_module rules.wasm < <(sed 's/.saturating_add/ + /' totals.rs)
+ends 3 replay fixture fuzz --seed 1 --events 20000
+cat out err >said
+says overflow said
 
 does_not_compile() { # EDIT MESSAGE
     ! sed "$1" mistakes/mistakes.rs | rust_module wrong.wasm 2>out || fail "it compiles after $1"

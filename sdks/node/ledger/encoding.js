@@ -77,10 +77,20 @@ function list({max = 0, fields}, items, place) {
   return join([varint(items.length), ...encoded]);
 }
 
+/** A value of an enumeration goes by its name, in letters of either case, or by its number.
+ * @param {api.Field} field @param {unknown} value @param {string} place */
+function numberOf({max, values}, value, place) {
+  if (max === 1 && typeof value === 'boolean') return Number(value);
+  if (!values || typeof value !== 'string' || /^-?\d+$/.test(value)) return value;
+  const named = values.find(({name}) => name.toLowerCase() === value.toLowerCase());
+  if (!named) throw invalid(place, `must be an integer or one of ${values.map(({name}) => `"${name}"`).join(', ')}`);
+  return named.value;
+}
+
 /** @param {api.Field} field @param {any} value @param {string} place @returns {ArrayLike<number>} */
 function encodeValue(field, value, place) {
   switch (field.form) {
-    case 'integer': return integer(field.max === 1 && typeof value === 'boolean' ? Number(value) : value, place, field);
+    case 'integer': return integer(numberOf(field, value, place), place, field);
     case 'hex': return binary(value, place, field.width);
     case 'text': return withLength(field, text(value, place), place);
     case 'bytes': return withLength(field, binary(value, place), place);

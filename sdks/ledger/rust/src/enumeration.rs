@@ -1,8 +1,12 @@
 //! Enumerations are stored as a `u8` without a bound, so that newer rules can append values.
 
+/// The code with which an event is rejected if it has a number that its enumeration lacks. It is the highest that a ledger can have.
+pub const NOT_IN_ENUMERATION: u16 = 0xFEFF;
+
 /// Declares an enum for fields and columns: `enumeration! { State { Valid, Expired } }`.
 ///
-/// Its values are numbered from 0, and the first is the default. An event with any other number traps.
+/// Its values are numbered from 0, and the first is the default. An event with any other number is rejected with
+/// `NOT_IN_ENUMERATION`, and its reducer does not run.
 #[macro_export]
 macro_rules! enumeration {
     ($(#[doc = $doc:literal])* $name:ident { $($(#[doc = $value_doc:literal])* $value:ident),+ $(,)? }) => {
@@ -28,6 +32,11 @@ macro_rules! enumeration {
             impl dsdn::Field for $name {
                 const FIELD_KIND: u32 = <u8 as dsdn::Field>::FIELD_KIND;
                 const FIELD_MAX: usize = 1;
+                const IS_ENUMERATION: bool = true;
+                #[inline(always)]
+                fn read_known(from: &mut dsdn::Reader) -> Option<Self> {
+                    VALUES.get(usize::from(<u8 as dsdn::Field>::read_field(from))).copied()
+                }
                 #[inline(always)]
                 fn read_field(from: &mut dsdn::Reader) -> Self {
                     dsdn::Column::read(from)

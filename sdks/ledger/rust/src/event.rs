@@ -4,11 +4,13 @@ use crate::{ledger::ListedInLedger, schema::Schema, value::Reader};
 
 /// A struct of [`event!`](crate::event).
 #[allow(missing_docs)]
-pub trait Event: ListedInLedger {
+pub trait Event: ListedInLedger + Sized {
     const TYPE: u32;
     const PAYLOAD_MAX: usize;
+    const HAS_ENUMERATION: bool;
     fn describe(schema: &Schema);
-    fn read(from: &mut Reader) -> Self;
+    /// `None`: an enumeration has no such value.
+    fn read(from: &mut Reader) -> Option<Self>;
 }
 
 /// Declares an event that any key can sign, and its struct. The parts after the fields are optional.
@@ -46,6 +48,8 @@ macro_rules! event {
             impl dsdn::Event for $name {
                 const TYPE: u32 = $type;
                 const PAYLOAD_MAX: usize = 0 $(+ <$field_type as dsdn::Field>::FIELD_MAX)+ $($(+ <$added_type as dsdn::Field>::FIELD_MAX)+)*;
+                const HAS_ENUMERATION: bool =
+                    false $(|| <$field_type as dsdn::Field>::IS_ENUMERATION)+ $($(|| <$added_type as dsdn::Field>::IS_ENUMERATION)+)*;
 
                 fn describe(schema: &dsdn::Schema) {
                     schema.event($type, 1u32 $(.max($version))*, 1u32 $(.max($since))?, stringify!($name), concat!($($doc),*));
@@ -56,11 +60,11 @@ macro_rules! event {
                 }
 
                 #[inline(always)]
-                fn read(from: &mut dsdn::Reader) -> Self {
-                    Self {
-                        $($field: dsdn::Field::read_field(from),)+
-                        $($($added: dsdn::Field::read_field(from),)+)*
-                    }
+                fn read(from: &mut dsdn::Reader) -> Option<Self> {
+                    Some(Self {
+                        $($field: dsdn::Field::read_known(from)?,)+
+                        $($($added: dsdn::Field::read_known(from)?,)+)*
+                    })
                 }
             }
         };

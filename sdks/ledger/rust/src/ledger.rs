@@ -180,6 +180,9 @@ macro_rules! ledger {
                 $(<$event as dsdn::Event>::describe(&schema);)*
                 $($(<$deadline as $crate::Deadline>::describe(&schema);)*)?
                 $($(schema.code($code_number, stringify!($code), concat!($($code_doc),*));)*)?
+                if false $(|| <$event as dsdn::Event>::HAS_ENUMERATION)* {
+                    schema.code(dsdn::NOT_IN_ENUMERATION.into(), "NOT_IN_ENUMERATION", "A field has a number that is no value of its enumeration.");
+                }
                 $($(schema.invariant(stringify!($invariant), concat!($($invariant_doc),*));)*)?
                 $($(schema.migration($to);)*)?
                 $(schema.hook(dsdn::entry::ADMITS, $admits);)?
@@ -200,7 +203,10 @@ macro_rules! ledger {
                     (dsdn::entry::SCHEMA, _) => dsdn_describe(),
                     $((dsdn::entry::EVENT, <$event as dsdn::Event>::TYPE) => {
                         let payload: [u8; <$event as dsdn::Event>::PAYLOAD_MAX] = dsdn::read_input(length);
-                        let event = dsdn::Event::read(&mut dsdn::Reader(&payload));
+                        let event = match dsdn::Event::read(&mut dsdn::Reader(&payload)) {
+                            Some(event) => event,
+                            None => return dsdn::outcome_number(Err($crate::Rejection::Precondition(dsdn::NOT_IN_ENUMERATION))),
+                        };
                         let reducer = dsdn::not_inlined::<fn(&$crate::Context, $event) -> $crate::Outcome>($reducer);
                         return dsdn::outcome_number($crate::Context::with(|c| reducer(c, event)));
                     })*

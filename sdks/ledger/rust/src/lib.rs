@@ -40,6 +40,7 @@ pub use walk::Walk;
 /// What the macros expand to.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::enumeration::NOT_IN_ENUMERATION;
     pub use crate::event::Event;
     pub use crate::genesis::run_genesis;
     pub use crate::host::read_input;

@@ -16,8 +16,15 @@ pub trait Field: Value {
     const FIELD_KIND: u32;
     /// The length of its longest encoding.
     const FIELD_MAX: usize;
+    /// Whether canonical bytes can have a number that is none of its values.
+    const IS_ENUMERATION: bool = false;
     /// Decodes bytes that the host has found canonical. Zeros give the default.
     fn read_field(from: &mut Reader) -> Self;
+    /// The same for bytes that anybody may have sent. `None`: an enumeration has no such value.
+    #[inline(always)]
+    fn read_known(from: &mut Reader) -> Option<Self> {
+        Some(Self::read_field(from))
+    }
 }
 
 /// A value that a row can have.
