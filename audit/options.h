@@ -70,7 +70,7 @@ struct audit_options {
     bool allow_rejected;
     const char *confidence, *of, *checkpoints, *seed_from;
     uint64_t sample;
-    const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol, *shape;
+    const char *families, *where, *format, *table, *index, *prefix, *view, *key, *check, *root, *batches, *event, *protocol, *shape;
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
     const char *source, *worker_key, *workers, *expect_plan;
     uint64_t shards;

@@ -128,9 +128,10 @@ const struct cli_command replay_commands[] = {
      .run = command_audit},
     {"query", COMMAND_QUERY, 1, 1,
      "query SOURCE --table T [--key K] [--at PLACE] [--format table|json|ndjson|csv|sqlite] [-o FILE]\n"
+     "query SOURCE --table T [--index NAME] [--prefix K] [--at PLACE] [--format FORMAT] [-o FILE]\n"
      "query SOURCE --view NAME [--key K] [--at PLACE] [--format table|json|ndjson|csv|sqlite] [-o FILE]",
      "Lists the rows of a table in key order, or the row with key K.  K is the key columns in declared\n"
-     "order, joined by `/`, with ids in hex and strings percent-encoded.\n"
+     "order, joined by `/`, with ids in hex and strings percent-encoded.  --index and --prefix select rows.\n"
      "A view is computed from several tables, as of the latest batch:\n"
      "  placement --key HASH[/RF]    the nodes that should store a hash with RF replicas (default 3)\n"
      "  zone [--key ZONE]            nodes by zone\n"

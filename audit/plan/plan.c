@@ -59,7 +59,8 @@ static const char *misuse_of_run(const struct audit_options *o, enum source_kind
 static const char *misuse_of_follow(const struct audit_options *o, enum source_kind source)
 {
     if (source == SOURCE_DAYS || source == SOURCE_DAYS_URL)
-        return "a folder of days cannot be followed; run the command once a day with --state DIR";
+        return "a ledger's URL or a folder of days cannot be followed; follow celestia:URL, "
+               "or repeat the command with --state DIR, which reads only what is new";
     if (source == SOURCE_DIRECTORY || source == SOURCE_MISSING) return NULL;
     if (!source_is_network(source))
         return "--follow requires a log directory or celestia:URL; this source does not grow";

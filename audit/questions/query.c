@@ -1,8 +1,10 @@
-/* query.c: `query`: rows of the state, one by its key or all of a table in key order; and views, which
+/* query.c: `query`: rows of the state, one by its key, or a selection of a table; and views, which
  * follow from several tables. */
 #include "audit/audit.h"
 #include "audit/questions/question.h"
+#include "views/address.h"
 #include "views/names.h"
+#include "views/selection.h"
 #include "views/view.h"
 #include "statemachine/system.h"
 
@@ -38,18 +40,31 @@ static int show(struct query *y, const uint8_t *key, struct dsdn_view value, str
     return records_row(&q->records, &y->text, cells, error);
 }
 
-static int list(struct query *y, struct dsdn_error *error)
+/* In the state as it is now.  The prefix may have addresses in place of keys. */
+static int select_rows(const struct question *q, struct selection *s, struct dsdn_error *error)
 {
-    const struct dsdn_table *t = &dsdn_engine_state(y->q.session.engine)->tables[y->q.row.table];
+    const struct dsdn_table *t = &dsdn_engine_state(q->session.engine)->tables[q->row.table];
+    struct selection_query query = {.index = q->options->index, .prefix = q->options->prefix};
+    char in_hex[4 * POSITION_MAX];
+    if (!selection_parse(t, &query, s, NULL)) return DSDN_OK;
+    if (query.prefix && address_expand("--prefix", query.prefix, in_hex, sizeof in_hex, error)) return DSDN_E_USAGE;
+    if (query.prefix) query.prefix = in_hex;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    return selection_parse(t, &query, s, &why) ? dsdn_fail(error, DSDN_E_USAGE, "%s", why.message) : DSDN_OK;
+}
+
+static int list(struct query *y, const struct selection *s, struct dsdn_error *error)
+{
+    const struct dsdn_table *t = s->table;
     uint8_t value[DSDN_VALUE_MAX];
-    uint32_t *rows = NULL;
-    int rc = dsdn_table_sorted(t, &rows, error);
-    for (uint32_t i = 0; !rc && i < t->live_cnt; i++) {
-        const uint8_t *row = dsdn_row_at(t, rows[i], t->row_size);
+    uint32_t *by_key = NULL;
+    struct selection_walk walk;
+    int rc = s->order == ORDER_BY_KEY ? dsdn_table_sorted(t, &by_key, error) : DSDN_OK;
+    if (!rc) selection_walk_begin(&walk, s, by_key, NULL);
+    for (const uint8_t *row; !rc && (row = selection_walk_next(&walk));)
         rc = options_stopped(y->q.options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted")
                                            : show(y, row, (struct dsdn_view){value, dsdn_row_encode(t->desc, t->state, row, value, NULL)}, error);
-    }
-    free(rows);
+    free(by_key);
     return rc;
 }
 
@@ -76,11 +91,13 @@ static int answer(struct query *y, struct dsdn_error *error)
     const struct audit_options *o = q->options;
     const struct dsdn_table_desc *desc = q->tables[q->row.table];
     struct field fields[DSDN_CELLS_MAX];
+    struct selection selection;
     int rc = o->key ? find(q, error) : question_state(q, error);
+    if (!rc && !o->key) rc = select_rows(q, &selection, error);
     if (!rc && o->key && !q->row.present) return question_no_row(q, "has no row", "", error);
     if (!rc) rc = records_open(&q->records, o->out, o->output, o->force, y->format, desc->name, fields, records_fields(desc, fields), error);
     if (rc) return rc;
-    rc = o->key ? show(y, q->row.key, row_value(&q->row), error) : list(y, error);
+    rc = o->key ? show(y, q->row.key, row_value(&q->row), error) : list(y, &selection, error);
     return records_close(&q->records, rc, error);
 }
 
@@ -111,6 +128,8 @@ int audit_query(const struct audit_options *options, struct dsdn_error *error)
     const struct view *view = NULL;
     if (!options->table == !options->view)
         return dsdn_fail(error, DSDN_E_USAGE, "query requires either --table or --view");
+    if ((options->index || options->prefix) && (options->view || options->key))
+        return dsdn_fail(error, DSDN_E_USAGE, "--index and --prefix cannot be used with --key or --view");
     int rc = options->view ? view_find(options->view, options->key, &view, error) : DSDN_OK;
     if (!rc) rc = records_format(options->format, options->output, options->force, &y.format, error);
     if (!rc) rc = question_open(&y.q, options, options->arguments.items[0], PLACE_CHECKPOINT, error);

@@ -9,6 +9,7 @@
 #include "views/why_money.h"
 #include "roles/dsdn.h"
 #include "audit/questions/refusal.h"
+#include "statemachine/ledger.h"
 #include "statemachine/movements.h"
 #include "statemachine/undo.h"
 
@@ -193,6 +194,12 @@ static struct dsdn_view value_of(const struct why *w, const struct change *c)
 
 /* ---- the story ------------------------------------------------------------------------------- */
 
+/* Before its first event, a batch of a ledger changes the rules' own tables in no other way. */
+static bool only_migrations_write(const struct why *w)
+{
+    return dsdn_is_ledger(w->q.input.catalogue) && w->q.row.table >= DSDN_SYSTEM_TABLES;
+}
+
 static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p,
                       const struct change *c, uint64_t first)
 {
@@ -219,6 +226,8 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
                          (unsigned long long)p->bundles[c->number].bundle.nonce);
     else if (c->kind == DSDN_STEP_DEADLINE)
         dsdn_text_format(t, "  a deadline passed: %s", deadline_name(w, c->number));
+    else if (c->kind == DSDN_STEP_SCHEDULE && only_migrations_write(w))
+        dsdn_text_format(t, "  a migration ran");
     else
         dsdn_text_format(t, c->kind == DSDN_STEP_SCHEDULE ? "  a scheduled change took effect"
                                                           : "  the batch ended");

@@ -5,8 +5,8 @@
 #define DSDN_SERVICES_LEDGER_CHANGE_MESSAGE_H
 
 #include "services/ledger/change_files.h"
-#include "services/ledger/selection.h"
 #include "statemachine/engine.h"
+#include "views/selection.h"
 
 /* Writes the members that follow change_message_begin, for the batch that was just applied. */
 int change_message_write(struct dsdn_text *t, struct dsdn_buffer *index, const struct dsdn_engine *e,

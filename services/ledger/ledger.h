@@ -17,7 +17,7 @@
 #include "services/ledger/ledger_takeover.h"
 #include "services/ledger/ledger_waiting.h"
 #include "services/ledger/outcomes.h"
-#include "services/ledger/selection.h"
+#include "views/selection.h"
 #include "services/sequencer/sequencer.h"
 #include "sinks/publish/ledger_hooks.h"
 

@@ -131,6 +131,8 @@ static const struct field fields[] = {
     PLAIN("format", audit.format),
     PLAIN("account", audit.key),
     PLAIN("table", audit.table),
+    PLAIN("index", audit.index),
+    PLAIN("prefix", audit.prefix),
     PLAIN("view", audit.view),
     PLAIN("key", audit.key),
     PLAIN("event", audit.event),

@@ -1,11 +1,11 @@
-/* selection.h: the rows of a table that `index`, `prefix`, `from` and `to` choose, for pages and streams
- * alike (docs/reference/ledger-api.md).
+/* selection.h: the rows of a table that `index`, `prefix`, `from` and `to` choose, for a ledger's pages
+ * and streams (docs/reference/ledger-api.md), and for `dsdn-replay query`.
  *
  * An order is an index or the key.  A row's position in it is a string of bytes, and a selection is the
  * positions between two such strings.  An i64 in a key has its negative numbers last, so a range over it can
  * need two spans. */
-#ifndef DSDN_SERVICES_LEDGER_SELECTION_H
-#define DSDN_SERVICES_LEDGER_SELECTION_H
+#ifndef DSDN_VIEWS_SELECTION_H
+#define DSDN_VIEWS_SELECTION_H
 
 #include "statemachine/table.h"
 

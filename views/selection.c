@@ -1,9 +1,10 @@
-#include "services/ledger/selection.h"
+#include "views/selection.h"
 
 #include "statemachine/position.h"
 #include "statemachine/row_json.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 enum { SIGN_BIT = 0x80 };
 
@@ -35,8 +36,13 @@ static int find_order(const struct dsdn_table_desc *table, const char *name, uin
         if (name && order_exists(table, *order) && strcmp(table->indexes[*order].name, name) == 0)
             return DSDN_OK;
     if (!name) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "the table %s has no index %.60s; /schema lists them",
-                     table->name, name);
+    char names[DSDN_INDEX_MAX * 64] = "";
+    for (uint32_t i = 0; i < ORDER_BY_KEY; i++)
+        if (order_exists(table, i))
+            (void)snprintf(names + strlen(names), sizeof names - strlen(names), "%s%.60s", *names ? ", " : "",
+                           table->indexes[i].name);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "the table %s has no index %.60s; it has %s", table->name, name,
+                     *names ? names : "none");
 }
 
 /* The columns of a position, from 0; NULL after the last. */
