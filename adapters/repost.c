@@ -56,8 +56,8 @@ static void note_copy(struct repost *r, const uint8_t commitment[32])
     }
 }
 
-void repost_saw(struct repost *r, const struct dsdn_da_height *h, const uint8_t (*landed)[32], uint32_t landed_cnt,
-                uint32_t utia)
+void repost_saw(struct repost *r, const struct dsdn_da_height *h, const uint8_t (*landed)[32],
+                uint32_t landed_cnt, uint32_t utia)
 {
     uint64_t expected = 0; /* a bit for each blob of `landed` that has not been met yet */
     assert(landed_cnt <= 64);

@@ -40,9 +40,9 @@ void repost_risk(struct repost *r, const struct repost_risk *risk);
  * first, it passes for the newer one, whose fee is then the one at risk. */
 void repost_prolong(struct repost *r, const uint8_t commitment[32], uint64_t last_height);
 
-/* Takes each verified height, in order.  If the open submission has landed in it, `landed` has the commitments
- * of its landed_cnt blobs, and utia is its fee. */
-void repost_saw(struct repost *r, const struct dsdn_da_height *h, const uint8_t (*landed)[32], uint32_t landed_cnt,
-                uint32_t utia);
+/* Takes each verified height, in order.  If the open submission has landed in it, `landed` has the
+ * commitments of its landed_cnt blobs, and utia is its fee. */
+void repost_saw(struct repost *r, const struct dsdn_da_height *h, const uint8_t (*landed)[32],
+                uint32_t landed_cnt, uint32_t utia);
 
 #endif

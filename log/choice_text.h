@@ -6,7 +6,8 @@
 
 enum { DSDN_CHOICE_LIST_MAX = 200 };
 
-/* Writes the names as `"wind", "solar"`, and `...` for those that do not fit.  False: the description has none. */
+/* Writes the names as `"wind", "solar"`, and `...` for those that do not fit.  False: the description has
+ * none. */
 bool dsdn_choice_list(const char *doc, char out[DSDN_CHOICE_LIST_MAX]);
 
 #endif

@@ -222,8 +222,8 @@ static void put_count(struct move *m, uint32_t count)
     put(m, bytes, (size_t)(dsdn_varint_put(bytes, count) - bytes));
 }
 
-/* Rules reject a number that an enumeration lacks before they do anything else, so it is seldom worth an event.  A
- * single name, as for a limit of 0, makes no enumeration. */
+/* Rules reject a number that an enumeration lacks before they do anything else, so it is seldom worth an
+ * event.  A single name, as for a limit of 0, makes no enumeration. */
 static void prefer_named(struct scene *s, const struct dsdn_field *f, uint64_t *number)
 {
     enum { UNNAMED_ONE_IN = 16 };

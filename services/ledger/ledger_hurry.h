@@ -1,4 +1,5 @@
-/* ledger_hurry.h: decides whether the next batch is made at once, because the last one has left deadlines due.
+/* ledger_hurry.h: decides whether the next batch is made at once, because the last one has left deadlines
+ * due.
  *
  * This is the sequencer's policy, and no rule of the log.  A *run* is a row of batches that all leave some.
  * A job in pieces and a deadline that schedules itself for ever look the same, and each batch costs a fee.

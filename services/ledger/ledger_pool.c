@@ -31,7 +31,8 @@ static uint64_t gas_price_nano(const struct ledger *l)
     return o->gas_price_nano ? o->gas_price_nano : paid < limit ? paid : limit;
 }
 
-/* A batch that has no transaction of a priority key is published for the others alone, and so is a hurried one. */
+/* A batch that has no transaction of a priority key is published for the others alone, and so is a hurried
+ * one. */
 static uint64_t utia_without_priority(const struct ledger *l, const struct dsdn_prepared *batch)
 {
     uint64_t bytes = 0;
@@ -78,8 +79,9 @@ bool ledger_pool_hurries(void *self, const struct dsdn_state *s)
 {
     struct ledger *l = self;
     struct ledger_pool *p = &l->pool;
-    const bool hurries = ledger_hurry_wanted(&p->hurry, s) &&
-                         (!p->limit_utia || spent_utia(p) + dsdn_spending_for(0, true, gas_price_nano(l)) <= p->limit_utia);
+    const bool hurries =
+        ledger_hurry_wanted(&p->hurry, s) &&
+        (!p->limit_utia || spent_utia(p) + dsdn_spending_for(0, true, gas_price_nano(l)) <= p->limit_utia);
     p->hurried_next = hurries ? dsdn_head(s)->sequence + 1 : 0;
     return hurries;
 }

@@ -31,7 +31,8 @@ struct ledger_pool {
 /* The pool must be open. */
 int ledger_pool_open(struct ledger *l, struct dsdn_error *error);
 void ledger_pool_count(void *self, const struct dsdn_prepared *batch);
-/* Whether the batch after this state is wanted at once for its deadlines, and the daily cost has room for it. */
+/* Whether the batch after this state is wanted at once for its deadlines, and the daily cost has room for it.
+ */
 bool ledger_pool_hurries(void *self, const struct dsdn_state *s);
 int ledger_pool_turn(struct ledger *l, struct dsdn_error *error);
 void ledger_pool_metrics(const struct ledger *l, struct dsdn_text *t);

@@ -56,7 +56,8 @@ static void write_flag(struct dsdn_text *t, const char *key, bool value)
     dsdn_text_bool(t, value);
 }
 
-/* Nothing, unless the description declares an enumeration.  A number that JavaScript would round is a string. */
+/* Nothing, unless the description declares an enumeration.  A number that JavaScript would round is a string.
+ */
 static void write_values(struct dsdn_text *t, const char *doc)
 {
     char names[DSDN_CHOICE_LIST_MAX];
@@ -80,8 +81,9 @@ static void write_values(struct dsdn_text *t, const char *doc)
 
 static bool is_number(enum dsdn_column_kind kind)
 {
-    return kind == DSDN_COLUMN_u8 || kind == DSDN_COLUMN_u16 || kind == DSDN_COLUMN_u32 || kind == DSDN_COLUMN_u64 ||
-           kind == DSDN_COLUMN_i64 || kind == DSDN_COLUMN_time || kind == DSDN_COLUMN_height;
+    return kind == DSDN_COLUMN_u8 || kind == DSDN_COLUMN_u16 || kind == DSDN_COLUMN_u32 ||
+           kind == DSDN_COLUMN_u64 || kind == DSDN_COLUMN_i64 || kind == DSDN_COLUMN_time ||
+           kind == DSDN_COLUMN_height;
 }
 
 static void write_fields(struct dsdn_text *t, const struct dsdn_field *fields, uint8_t version)

@@ -245,7 +245,7 @@ static inline void stop(struct host *h)
 
 static inline void open_publisher(struct host *h, bool fresh_lock)
 {
-    static const struct dsdn_ledger_hooks hooks = {on_due,  on_room,     on_add,   on_apply,
+    static const struct dsdn_ledger_hooks hooks = {on_due,  on_room,     on_add,    on_apply,
                                                    on_made, on_may_sign, on_spends, NULL};
     const struct dsdn_publisher_options publisher = {
         .catalogue = &till_catalogue,

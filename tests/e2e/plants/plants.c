@@ -37,7 +37,11 @@ static void work(struct dsdn_context *c, const uint8_t subject[72])
     if (*subject == REPEAT) dsdn_deadline_set(c, DSDN_CLOCK_TIME, c->time_ms, WORK, subject, 72);
 }
 
-static const struct dsdn_deadline_kind deadlines[] = {
-    {.kind = WORK, .name = "work", .doc = "it does its job", .fire = work, .insert = {{dsdn_sys_TABLE_deadline, 1}}}, {0}};
+static const struct dsdn_deadline_kind deadlines[] = {{.kind = WORK,
+                                                       .name = "work",
+                                                       .doc = "it does its job",
+                                                       .fire = work,
+                                                       .insert = {{dsdn_sys_TABLE_deadline, 1}}},
+                                                      {0}};
 
 DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(1), .deadlines = deadlines, .strict_since = DSDN_RULES(1));
