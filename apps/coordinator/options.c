@@ -270,7 +270,7 @@ static const struct cli_option options[] = {
      "quorum refuses it.", NULL},
     {"take-over-after", 0, CLI_NUMBER, "SECONDS", AT(run.take_over_after_s), 1, 86400, RUN | SERVE, NULL, NULL,
      "as a ledger's standby, replace its sequencer when that has been silent for so long (never)\n"
-     "It needs --standby-listen.", NULL},
+     "It also replaces one that cannot post, and needs --standby-listen.", NULL},
     {"standby-listen", 0, CLI_TEXT, "HOST:PORT", AT(run.standby_listen), 0, 0, RUN | SERVE, NULL, NULL,
      "as a ledger's standby, take the sequencer's journal here", NULL},
     {"standby-address", 0, CLI_TEXT, "HOST:PORT", AT(run.standby_address), 0, 0, RUN | SERVE, NULL, NULL,

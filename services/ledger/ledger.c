@@ -68,6 +68,7 @@ void ledger_detach(struct ledger *l)
 
 void ledger_close(struct ledger *l)
 {
+    ledger_link_close(&l->recall.link);
     ledger_standby_close(&l->standby);
     ledger_takeover_close(&l->takeover);
     ledger_forget_orders(l);
@@ -180,6 +181,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     if (l->seq.pool) dsdn_pool_applied(l->seq.pool, e, batch);
     ledger_keys_note(l, dsdn_engine_state(e));
     ledger_takeover_applied(l, batch->batch.header.sequence);
+    ledger_rescue_applied(&l->rescue, &batch->batch);
     (void)ledger_alerts_batch(l, e, batch, &l->failure);
 }
 
@@ -220,6 +222,7 @@ int ledger_prepare_batches(void *self, struct dsdn_error *error)
 
 int ledger_posted(void *self, struct dsdn_error *)
 {
+    ledger_recall_turn(self);
     ledger_standby_turn(self);
     ledger_meanwhile_turn(self);
     return DSDN_OK;

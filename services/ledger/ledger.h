@@ -12,6 +12,8 @@
 #include "services/ledger/ledger_pool.h"
 #include "services/ledger/ledger_preconfirm.h"
 #include "services/ledger/ledger_proofs.h"
+#include "services/ledger/ledger_recall.h"
+#include "services/ledger/ledger_rescue.h"
 #include "services/ledger/ledger_stamp.h"
 #include "services/ledger/ledger_standby.h"
 #include "services/ledger/ledger_takeover.h"
@@ -31,7 +33,9 @@ struct ledger {
     struct ledger_alerts alerts;
     struct ledger_keys keys;
     struct ledger_standby standby;
+    struct ledger_recall recall;
     struct ledger_takeover takeover;
+    struct ledger_rescue rescue;
     struct ledger_pool pool;
     struct ledger_preconfirm preconfirm;
     struct ledger_meanwhile meanwhile;

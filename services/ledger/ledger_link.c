@@ -41,7 +41,7 @@ static void drop_front(struct dsdn_buffer *buffer, size_t len)
     if (len) memmove(buffer->bytes, buffer->bytes + len, buffer->len);
 }
 
-static void write_queued(struct ledger_link *link)
+void ledger_link_flush(struct ledger_link *link)
 {
     if (!link->out.len) return;
     link->out_at += mux_write(link->stream, link->out.bytes + link->out_at, link->out.len - link->out_at);
@@ -50,7 +50,7 @@ static void write_queued(struct ledger_link *link)
     link->out_at = 0;
 }
 
-void ledger_link_put(struct ledger_link *link, struct dsdn_view message)
+static void put(struct ledger_link *link, struct dsdn_view message)
 {
     uint8_t prefix[PREFIX_LEN];
     if (!link->stream) return;
@@ -65,13 +65,24 @@ bool ledger_link_is_full(const struct ledger_link *link)
     return link->out.len - link->out_at >= QUEUED_MAX;
 }
 
+bool ledger_link_put_journal(struct ledger_link *link, const struct dsdn_batch_journal *journal,
+                             uint64_t *sent)
+{
+    for (const struct dsdn_batch_record *r; (r = dsdn_batch_journal_after(journal, *sent));) {
+        if (!link->stream || ledger_link_is_full(link)) return false;
+        *sent = r->number;
+        put(link, r->bytes);
+    }
+    return true;
+}
+
 /* Records wait for the mark behind them, so that both leave in one piece. */
 void ledger_link_put_mark(struct ledger_link *link, uint64_t mark)
 {
     uint8_t message[MARK_LEN] = {MARK};
     dsdn_store64(message + 1, mark);
-    ledger_link_put(link, (struct dsdn_view){message, sizeof message});
-    write_queued(link);
+    put(link, (struct dsdn_view){message, sizeof message});
+    ledger_link_flush(link);
 }
 
 /* ---- receiving ---- */
@@ -117,7 +128,7 @@ static void on_stream(void *self, struct mux_stream *stream)
     if (mux_is_finished(stream))
         ledger_link_end(link, *mux_reason(stream) ? mux_reason(stream) : "the other end has closed the link");
     else
-        write_queued(link);
+        ledger_link_flush(link);
 }
 
 /* ---- opening ---- */

@@ -7,16 +7,21 @@
  * standby returns it once everything before it is synced.
  *
  * The standby speaks first, with the mark 0, and has one link at a time.  So what a dead process has left on
- * the network cannot arrive after the records of its successor. */
+ * the network cannot arrive after the records of its successor.
+ *
+ * On a link whose head has LEDGER_LINK_RECALL, the records flow the other way (ledger_recall.h). */
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_LINK_H
 #define DSDN_SERVICES_LEDGER_LEDGER_LINK_H
 
 #include "log/source.h"
 #include "net/mux/link.h"
 
+struct dsdn_batch_journal;
+
 enum {
     LEDGER_LINK_KIND = 0x4C,       /* of the stream */
     LEDGER_LINK_HEAD_LEN = 32 + 8, /* the genesis hash, and the epoch that the standby would begin */
+    LEDGER_LINK_RECALL = 0,        /* in the place of that epoch, which no standby begins */
     LEDGER_LINK_SILENCE_MS = 5000
 };
 
@@ -44,9 +49,12 @@ struct mux_link_options ledger_link_options(struct ledger_link *link, uv_loop_t 
 void ledger_link_head(const uint8_t genesis[32], uint64_t epoch, uint8_t head[LEDGER_LINK_HEAD_LEN]);
 void ledger_link_attach(struct ledger_link *link, struct mux_stream *stream);
 
-/* These queue a message without waiting, and do nothing without a stream. */
-void ledger_link_put(struct ledger_link *link, struct dsdn_view message);
+/* These never wait, and do nothing without a stream.  The first queues the records above *sent until the link
+ * is full, and returns whether none is left.  They leave with the next mark or flush. */
+bool ledger_link_put_journal(struct ledger_link *link, const struct dsdn_batch_journal *journal,
+                             uint64_t *sent);
 void ledger_link_put_mark(struct ledger_link *link, uint64_t mark);
+void ledger_link_flush(struct ledger_link *link);
 /* So much is queued that further records should wait. */
 bool ledger_link_is_full(const struct ledger_link *link);
 

@@ -86,6 +86,7 @@ int ledger_journal_open(struct ledger *l, struct dsdn_error *error)
     if (!rc) rc = dsdn_batch_journal_open(&dsdn_io_system, path, l->seq.genesis.hash, &p->journal, error);
     const struct dsdn_open_batch_options options = {.journal = p->journal,
                                                     .preconfirmer = p->preconfirmer,
+                                                    .is_incomplete = ledger_recall_is_pending,
                                                     .gives = on_gives,
                                                     .holds_still = on_holds_still,
                                                     .watch = ledger_crashes_watch,

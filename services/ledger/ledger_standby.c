@@ -20,15 +20,9 @@ static void send_round(struct ledger *l)
 {
     struct ledger_standby *s = &l->standby;
     struct ledger_standby_progress *p = &s->progress;
-    const struct dsdn_batch_record *record;
-    while (s->link.stream && !ledger_link_is_full(&s->link) &&
-           (record = dsdn_batch_journal_after(ledger_journal(l), p->sent))) {
-        p->sent = record->number;
-        ledger_link_put(&s->link, record->bytes);
-    }
+    const bool is_whole = ledger_link_put_journal(&s->link, ledger_journal(l), &p->sent);
     if (!s->link.stream) return;
-    if (p->backlog == UINT64_MAX && !dsdn_batch_journal_after(ledger_journal(l), p->sent))
-        p->backlog = p->sent;
+    if (p->backlog == UINT64_MAX && is_whole) p->backlog = p->sent;
     p->round_ms = clock_ticks();
     if (!p->awaited_ms) {
         p->awaited = p->sent;
@@ -99,33 +93,32 @@ static void on_ended(void *self, const char *why)
         "check that it runs with --standby-listen and the key that the log names, and read its log output");
 }
 
-static void dial(struct ledger *l)
+void ledger_standby_dial(struct ledger *l, struct ledger_link *link, uint64_t epoch)
 {
-    struct ledger_standby *s = &l->standby;
-    const struct mux_link_options options = ledger_link_options(&s->link, &l->seq.host.loop.uv, NULL);
+    const struct ledger_standby *s = &l->standby;
+    const struct mux_link_options options = ledger_link_options(link, &l->seq.host.loop.uv, NULL);
     struct mux_target target = {
         .address = l->seq.options->standby_address, .identity = s->identity, .dialer = s->dialer};
     uint8_t head[LEDGER_LINK_HEAD_LEN];
-    memcpy(s->key, head_of(l)->next_authority, 32);
-    memcpy(target.key, s->key, 32);
-    ledger_link_head(l->seq.genesis.hash, head_of(l)->next_epoch, head);
-    s->link.mux = mux_link_dial(&options, &target);
+    memcpy(target.key, head_of(l)->next_authority, 32);
+    ledger_link_head(l->seq.genesis.hash, epoch, head);
+    link->mux = mux_link_dial(&options, &target);
     struct mux_stream *stream =
-        s->link.mux ? mux_link_open(s->link.mux, LEDGER_LINK_KIND, head, sizeof head) : NULL;
+        link->mux ? mux_link_open(link->mux, LEDGER_LINK_KIND, head, sizeof head) : NULL;
     if (stream)
-        ledger_link_attach(&s->link, stream);
+        ledger_link_attach(link, stream);
     else
-        ledger_link_end(&s->link, "out of memory");
+        ledger_link_end(link, "out of memory");
 }
 
 /* A sequencer that has lost its data, or cannot read its own log, must not keep the standby from taking
- * over. */
+ * over.  The first begins no recall while it waits for its fresh lock. */
 static bool needs_link(const struct ledger *l)
 {
     struct dsdn_publisher_status publisher;
     dsdn_publisher_status(l->seq.publisher, &publisher);
     return l->keys.role == LEDGER_SEQUENCER && !dsdn_zero32(head_of(l)->next_authority) &&
-           publisher.state != DSDN_PUBLISHER_FRESH_LOCK && publisher.state != DSDN_PUBLISHER_HALTED;
+           l->recall.phase == LEDGER_RECALL_OVER && publisher.state != DSDN_PUBLISHER_HALTED;
 }
 
 void ledger_standby_turn(struct ledger *l)
@@ -140,11 +133,32 @@ void ledger_standby_turn(struct ledger *l)
     }
     if (!is_needed || ledger_standby_synced(l, &number))
         dsdn_trouble_off(l->seq.lines, &s->trouble, "standby");
-    if (is_needed && !s->link.mux && clock_ticks() >= s->dial_ms) dial(l);
+    if (is_needed && !s->link.mux && clock_ticks() >= s->dial_ms) {
+        memcpy(s->key, head_of(l)->next_authority, 32);
+        ledger_standby_dial(l, &s->link, head_of(l)->next_epoch);
+    }
     ledger_standby_send(l);
+    if (s->progress.has_caught_up && ledger_staleness(l)) return;
     if (s->progress.is_welcome && !ledger_link_is_full(&s->link) &&
         clock_ticks() - s->progress.round_ms >= IDLE_ROUND_MS)
         send_round(l);
+}
+
+/* A standby whose link has failed is not waited for until it has caught up again. */
+bool ledger_standby_lacks_submission(void *self)
+{
+    struct ledger *l = self;
+    struct ledger_standby *s = &l->standby;
+    if (!s->identity || dsdn_submitter_state(l->seq.submitter)->phase != DSDN_SUBMIT_READY) return false;
+    if (!s->held) {
+        s->held = dsdn_batch_journal_end(ledger_journal(l));
+        s->held_ms = clock_ticks();
+    }
+    if (needs_link(l) && !s->backoff_ms && s->progress.acknowledged < s->held &&
+        clock_ticks() - s->held_ms < SILENT_MS)
+        return true;
+    s->held = 0;
+    return false;
 }
 
 int ledger_standby_open(struct ledger *l, struct dsdn_error *error)

@@ -3,7 +3,6 @@
 #include "log/small_file.h"
 #include "net/link/listener.h"
 #include "services/ledger/ledger.h"
-#include "services/ledger/ledger_rescue.h"
 #include "sinks/publish/batch_journal.h"
 
 #include <assert.h>
@@ -13,6 +12,8 @@
 
 /* DATA/stance, little-endian: the epoch, the key, the stance in one byte, and a CRC-32C. */
 enum { AT_KEY = 8, AT_STANCE = 40, STANCE_LEN = 41 };
+
+enum { PROOF_MS = 6000 }; /* so long before a takeover is due, the standby tries whether it can post */
 
 static const struct dsdn_small_file stance_file = {.what = "the standby's record of a takeover",
                                                    .remedy = "remove it, and then take over or use a new key",
@@ -87,6 +88,7 @@ static const char *refusal(const struct ledger *l)
 {
     const struct dsdn_sys_row_head *head = head_of(l);
     if (l->failure.code) return "the standby is stopping";
+    if (l->takeover.is_recall) return "a recall carries nothing to the standby";
     if (!l->seq.host.has_state) return "the standby has not read the log yet";
     if (!is_sequencer(l, mux_link_remote(l->takeover.link.mux))) return "this key was replaced";
     if (!dsdn_equal32(head->next_authority, l->seq.key.public_key))
@@ -111,8 +113,8 @@ static bool still_serves(struct ledger *l)
 /* After a failure of the disk, only a new process knows what is on it. */
 static void give_up(struct ledger *l, const struct dsdn_error *why)
 {
-    const bool is_refusal =
-        why->code == DSDN_E_MALFORMED || why->code == DSDN_E_CHAIN || why->code == DSDN_E_TOO_LARGE;
+    const bool is_refusal = why->code == DSDN_E_MALFORMED || why->code == DSDN_E_CHAIN ||
+                            why->code == DSDN_E_LOCKED || why->code == DSDN_E_TOO_LARGE;
     if (!is_refusal) l->failure = *why;
     ledger_link_end(&l->takeover.link, is_refusal ? why->message : "the standby cannot write to its disk");
 }
@@ -121,7 +123,8 @@ static void on_record(void *self, struct dsdn_view record)
 {
     struct ledger *l = self;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (still_serves(l) && dsdn_batch_journal_add(ledger_journal(l), record, &why)) give_up(l, &why);
+    if (still_serves(l) && dsdn_batch_journal_add(ledger_journal(l), record, l->seq.origin_lag, &why))
+        give_up(l, &why);
 }
 
 static void on_mark(void *self, uint64_t mark)
@@ -144,20 +147,36 @@ static void on_ended(void *self, const char *why)
     dsdn_line(l->seq.lines, DSDN_DEBUG, "standby", "the link to the sequencer has ended: %s", why);
 }
 
+static void answer_recall(struct ledger *l)
+{
+    struct ledger_takeover *t = &l->takeover;
+    if (t->link.stream && t->is_recall && !t->has_answered)
+        t->has_answered = ledger_recall_answer(l, &t->link, &t->recalled);
+}
+
+static bool is_head(const struct ledger *l, uint64_t epoch, const uint8_t *head, size_t len)
+{
+    uint8_t expected[LEDGER_LINK_HEAD_LEN];
+    ledger_link_head(l->seq.genesis.hash, epoch, expected);
+    return len == sizeof expected && memcmp(head, expected, len) == 0;
+}
+
 static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head,
                       size_t head_len)
 {
     struct ledger_link *link = self;
     struct ledger *l = link->self;
-    uint8_t expected[LEDGER_LINK_HEAD_LEN];
-    ledger_link_head(l->seq.genesis.hash, head_of(l)->next_epoch, expected);
+    struct ledger_takeover *t = &l->takeover;
     ledger_link_attach(link, stream);
-    if (!still_serves(l)) return;
-    if (kind != LEDGER_LINK_KIND || head_len != sizeof expected ||
-        memcmp(head, expected, sizeof expected) != 0)
-        ledger_link_end(link, "the standby is of another ledger or epoch");
-    else
+    t->is_recall = kind == LEDGER_LINK_KIND && is_head(l, LEDGER_LINK_RECALL, head, head_len);
+    t->has_answered = false;
+    t->recalled = 0;
+    answer_recall(l);
+    if (t->is_recall || !still_serves(l)) return;
+    if (kind == LEDGER_LINK_KIND && is_head(l, head_of(l)->next_epoch, head, head_len))
         ledger_link_put_mark(link, 0);
+    else
+        ledger_link_end(link, "the standby is of another ledger or epoch");
 }
 
 static void on_connection(void *self, struct connection *connection)
@@ -182,18 +201,32 @@ void ledger_takeover_applied(struct ledger *l, uint64_t sequence)
     if (t->listener && !dsdn_batch_journal_find(ledger_journal(l), sequence, &known)) t->silence_ms = 0;
 }
 
+static uint64_t limit_ms(const struct ledger *l)
+{
+    return 1000 * l->seq.options->take_over_after_s;
+}
+
 /* A pause of this process adds only a little, because the sequencer's rounds may be waiting unread. */
-static bool has_waited_enough(struct ledger *l, enum ledger_stance stance)
+static void count_silence(struct ledger *l, enum ledger_stance stance)
 {
     struct ledger_takeover *t = &l->takeover;
-    const uint64_t limit_ms = 1000 * l->seq.options->take_over_after_s,
-                   passed_ms = clock_ticks() - t->turn_ms;
+    const uint64_t most_ms = limit_ms(l) / 4, passed_ms = clock_ticks() - t->turn_ms;
     t->turn_ms += passed_ms;
     if (stance == LEDGER_STANCE_NEW || ledger_staleness(l) || l->seq.host.phase == HOST_STALLED)
         t->silence_ms = 0;
     else
-        t->silence_ms += passed_ms < limit_ms / 4 ? passed_ms : limit_ms / 4;
-    return t->silence_ms >= limit_ms;
+        t->silence_ms += passed_ms < most_ms ? passed_ms : most_ms;
+    if (t->silence_ms >= limit_ms(l) && !t->has_told_silence)
+        dsdn_line(l->seq.lines, DSDN_WARN, "sequencer", "the sequencer has been silent for %" PRIu64 " s%s",
+                  t->silence_ms / 1000,
+                  l->rescue.has_proof ? "" : "; the standby takes over once it has shown that it can post");
+    t->has_told_silence = t->silence_ms >= limit_ms(l);
+}
+
+static bool wants_proof(const struct ledger *l)
+{
+    const uint64_t silence_ms = l->takeover.silence_ms;
+    return silence_ms && silence_ms >= limit_ms(l) / 2 && silence_ms + PROOF_MS >= limit_ms(l);
 }
 
 /* A process that lacks the rules would exit instead of signing. */
@@ -215,8 +248,14 @@ static bool is_fit(struct ledger *l)
 static bool is_due(struct ledger *l, enum ledger_stance stance)
 {
     if (l->seq.options->take_over == head_of(l)->next_epoch) return true;
-    return l->seq.options->take_over_after_s && is_fit(l) &&
-           (stance == LEDGER_STANCE_REFUSING || has_waited_enough(l, stance));
+    if (!limit_ms(l) || !is_fit(l)) return false;
+    if (stance == LEDGER_STANCE_REFUSING) return true;
+    count_silence(l, stance);
+    if (l->takeover.silence_ms >= limit_ms(l) && l->rescue.has_proof) return true;
+    if (!ledger_rescue_has_stood_in(l)) return false;
+    dsdn_line(l->seq.lines, DSDN_WARN, "sequencer",
+              "the standby has posted a batch that the sequencer could not");
+    return true;
 }
 
 static int begin(struct ledger *l, struct dsdn_error *error)
@@ -225,11 +264,8 @@ static int begin(struct ledger *l, struct dsdn_error *error)
     int rc = ledger_keys_check_module(l, error);
     if (!rc) rc = raise_stance(l, LEDGER_STANCE_REFUSING, error);
     if (rc) return rc;
-    ledger_link_end(&t->link, TAKES_OVER);
+    if (!t->is_recall) ledger_link_end(&t->link, TAKES_OVER);
     t->epoch = head_of(l)->next_epoch;
-    if (t->silence_ms && t->silence_ms >= 1000 * l->seq.options->take_over_after_s)
-        dsdn_line(l->seq.lines, DSDN_WARN, "sequencer", "the sequencer has been silent for %" PRIu64 " s",
-                  t->silence_ms / 1000);
     dsdn_line(l->seq.lines, DSDN_INFO, "sequencer", "taking over as the sequencer of epoch %" PRIu64,
               t->epoch);
     return DSDN_OK;
@@ -239,8 +275,10 @@ int ledger_takeover_turn(struct ledger *l, struct dsdn_error *error)
 {
     struct ledger_takeover *t = &l->takeover;
     const enum ledger_stance stance = ledger_takeover_stance(l, head_of(l)->next_epoch);
+    answer_recall(l);
     if (l->keys.role != LEDGER_STANDBY || t->epoch == head_of(l)->next_epoch) {
         t->silence_ms = 0;
+        l->rescue = (struct ledger_rescue){.read_to = l->rescue.read_to};
         return DSDN_OK;
     }
     if (is_due(l, stance)) return begin(l, error);
@@ -248,7 +286,7 @@ int ledger_takeover_turn(struct ledger *l, struct dsdn_error *error)
         dsdn_trouble_on(l->seq.lines, &t->refusing, "standby",
                         "this standby has begun a takeover, so the sequencer can give no preconfirmations",
                         "finish it with --take-over, or give the standby a new key");
-    return ledger_rescue(l, t->rescued, error);
+    return ledger_rescue_turn(l, wants_proof(l), error);
 }
 
 /* ---- opening ---- */

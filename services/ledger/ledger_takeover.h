@@ -1,6 +1,6 @@
 /* ledger_takeover.h: the standby's end of the link (ledger_link.h), and the decision to take over.
  *
- *     NEW --(the sequencer connects)--> SERVING --(--take-over, or silence for --take-over-after)--> REFUSING
+ *     NEW --(the sequencer connects)--> SERVING --(--take-over, or --take-over-after)--> REFUSING
  *
  * This *stance* belongs to one key as the standby for one epoch.  It never goes back, and is durable in
  * DATA/stance before it has any effect.  A preconfirmation needs the standby's acknowledgement, and the
@@ -8,8 +8,9 @@
  * by then, and its publisher goes on from that journal as after a crash.  It is therefore safe to take over
  * from a sequencer that is alive.  Whichever key wins the race for a batch keeps the promises.
  *
- * A sequencer sends empty rounds while it is idle, and while Celestia is down.  Its silence on the link
- * counts only:
+ * By itself, a standby takes over only with proof that it can post (ledger_rescue.h), and for two reasons.
+ * Either it has posted a batch that the sequencer could not, or the sequencer has been silent on the link.
+ * A sequencer sends empty rounds while it is idle, unless it cannot read Celestia.  Its silence counts only:
  *
  * - while SERVING, since a sequencer without --standby-address is always silent;
  * - while this process runs and reads Celestia, since it could not have heard the sequencer or posted
@@ -38,7 +39,9 @@ struct ledger_takeover {
     struct listener *listener; /* NULL: there is no --standby-listen */
     struct ledger_link link;
     uint64_t silence_ms, turn_ms; /* the second is by clock_ticks */
-    uint8_t rescued[32];          /* the first batch of the last submission for the sequencer */
+    bool has_told_silence;
+    bool is_recall, has_answered; /* of the link (ledger_recall.h) ... */
+    uint64_t recalled;            /* ... which has carried the records up to this number */
     struct dsdn_trouble refusing, unfit;
 };
 

@@ -65,6 +65,7 @@ static void on_height(void *self, const struct dsdn_da_height *height)
     struct ledger *l = self;
     publish_saw(&l->seq, height);
     ledger_keys_saw(l, height);
+    ledger_rescue_saw(l, height);
     ledger_pause_again(l);
 }
 
@@ -166,6 +167,7 @@ static void write_metrics(const void *self, struct dsdn_text *t)
 static const struct sequencer_hooks hooks = {.begin = ledger_begin_tick,
                                              .prepare = ledger_prepare_batches,
                                              .has_signed = has_signed,
+                                             .holds_submission = ledger_standby_lacks_submission,
                                              .posted = ledger_posted,
                                              .is_unfinished = is_unfinished,
                                              .judged = judged,

@@ -139,7 +139,8 @@ static int post(struct sequencer *seq, struct dsdn_error *error)
         if (!rc && certified) rc = backfill_post(seq, certified, error);
     }
     if (!rc && sequencer_member_key(seq)) rc = probe(seq, error);
-    if (!rc) rc = dsdn_submitter_run(seq->submitter, view.head_height, 0, error);
+    const bool is_held = seq->hooks.holds_submission && seq->hooks.holds_submission(seq);
+    if (!rc && !is_held) rc = dsdn_submitter_run(seq->submitter, view.head_height, 0, error);
     if (!rc) rc = backfill_run(seq, view.head_height, error);
     tell_posting(seq);
     return rc;

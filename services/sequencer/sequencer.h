@@ -36,6 +36,7 @@ struct sequencer_hooks {
     int (*prepare)(void *self, struct dsdn_error *error); /* before batches are made */
     void (*signs)(void *self);                            /* right before; it may change `key` */
     void (*has_signed)(void *self);                       /* before they go anywhere */
+    bool (*holds_submission)(void *self);                 /* one that is ready is not sent yet */
     int (*posted)(void *self, struct dsdn_error *error);  /* once they are on their way */
     void (*looked)(void *self, uint64_t now_ms);          /* `condition` is new, and may be amended */
     bool (*is_unfinished)(const void *self);              /* --once must not end yet */

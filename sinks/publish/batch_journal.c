@@ -97,13 +97,28 @@ static bool follows_its_part(const struct dsdn_batch_journal *j, size_t place,
                         before->kind != DSDN_BATCH_CLOSE);
 }
 
-/* The file has the records of batches that were forgotten long ago, so reading it has no limit of bytes. */
-static int put(struct dsdn_batch_journal *j, struct dsdn_view bytes, struct dsdn_error *error)
+int dsdn_batch_journal_parse(const struct dsdn_batch_journal *j, struct dsdn_view bytes,
+                             struct dsdn_batch_record *out, struct dsdn_error *error)
 {
+    *out = (struct dsdn_batch_record){};
     if (!is_well_formed(j, bytes))
         return dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes are no record of this ledger's batches",
                          bytes.len);
-    const struct dsdn_batch_record given = describe(bytes);
+    *out = describe(bytes);
+    return DSDN_OK;
+}
+
+bool dsdn_batch_record_header(const struct dsdn_batch_record *record, struct dsdn_header *out)
+{
+    return record->head.len && !dsdn_header_decode(record->head.bytes, record->head.len, out, NULL);
+}
+
+/* The file has the records of batches that were forgotten long ago, so reading it has no limit of bytes. */
+static int put(struct dsdn_batch_journal *j, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    struct dsdn_batch_record given;
+    int rc = dsdn_batch_journal_parse(j, bytes, &given, error);
+    if (rc) return rc;
     const size_t place = place_of(j, given.sequence, given.part);
     if (given.sequence < j->final || has_at(j, place, bytes)) return DSDN_OK;
     if (!follows_its_part(j, place, &given))
@@ -117,7 +132,7 @@ static int put(struct dsdn_batch_journal *j, struct dsdn_view bytes, struct dsdn
 
     uint8_t *copy = malloc(bytes.len);
     if (!copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the journal of batches");
-    int rc = dsdn_buffer_reserve(&j->records, j->records.len + sizeof given, error);
+    rc = dsdn_buffer_reserve(&j->records, j->records.len + sizeof given, error);
     if (!rc && j->file) rc = dsdn_journal_append(j->file, &bytes, 1, error);
     if (rc) {
         free(copy);
@@ -133,14 +148,46 @@ static int put(struct dsdn_batch_journal *j, struct dsdn_view bytes, struct dsdn
     return DSDN_OK;
 }
 
-int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record, struct dsdn_error *error)
+/* Whether the journal has a later batch that does not stand on its own one of this sequence.  Its writer had
+ * then left out a batch in between as final, so this one is final too. */
+static bool has_passed(const struct dsdn_batch_journal *j, uint64_t sequence)
 {
-    struct dsdn_journal_batch next;
-    if (is_well_formed(j, record)) {
-        const uint64_t sequence = dsdn_load64(record.bytes + AT_SEQUENCE);
-        if (dsdn_batch_journal_find_from(j, sequence, &next) && next.header.sequence > sequence)
-            return DSDN_OK;
+    struct dsdn_journal_batch batch, next;
+    uint8_t hash[32];
+    for (; sequence < UINT64_MAX && dsdn_batch_journal_find_from(j, sequence + 1, &next); sequence++) {
+        if (!dsdn_batch_journal_find(j, sequence, &batch) || !batch.is_closed) return true;
+        dsdn_journal_batch_hash(&batch, hash);
+        if (!dsdn_equal32(next.header.prev, hash)) return true;
     }
+    return false;
+}
+
+/* Whether the record shows that this batch in its place can no longer count: another key has taken over, its
+ * origin has expired, or its parent has lost. */
+static bool outdates(const struct dsdn_batch_record *record, const struct dsdn_header *old,
+                     uint64_t origin_lag_max)
+{
+    struct dsdn_header h;
+    if (!dsdn_batch_record_header(record, &h)) return false;
+    if (h.committee_epoch != old->committee_epoch) return h.committee_epoch > old->committee_epoch;
+    return h.origin.height > old->origin.height &&
+           (h.origin.height - old->origin.height > origin_lag_max || !dsdn_equal32(h.prev, old->prev));
+}
+
+int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record, uint64_t origin_lag_max,
+                           struct dsdn_error *error)
+{
+    struct dsdn_batch_record given;
+    struct dsdn_journal_batch old;
+    const int rc = dsdn_batch_journal_parse(j, record, &given, error);
+    if (rc) return rc;
+    const size_t place = place_of(j, given.sequence, given.part);
+    if (has_at(j, place, record) || has_passed(j, given.sequence)) return DSDN_OK;
+    if (dsdn_batch_journal_find(j, given.sequence, &old) && given.part < old.cnt &&
+        !outdates(&given, &old.header, origin_lag_max))
+        return dsdn_fail(error, DSDN_E_LOCKED,
+                         "the journal has another part %u of batch %" PRIu64 ", which can still count",
+                         given.part, given.sequence);
     return put(j, record, error);
 }
 
@@ -273,6 +320,12 @@ bool dsdn_batch_journal_find_from(const struct dsdn_batch_journal *j, uint64_t s
 {
     const size_t first = place_of(j, sequence, 0);
     return first < count_of(j) && dsdn_batch_journal_find(j, records_of(j)[first].sequence, out);
+}
+
+void dsdn_journal_batch_hash(const struct dsdn_journal_batch *batch, uint8_t hash[32])
+{
+    assert(batch->is_closed);
+    dsdn_batch_hash(batch->records[batch->cnt - 1].head.bytes, hash);
 }
 
 int dsdn_journal_batch_join(const struct dsdn_journal_batch *batch, struct dsdn_buffer *out,

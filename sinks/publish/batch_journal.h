@@ -13,11 +13,13 @@
  * batch of the forced transactions.  A CLOSE has the signed header, and those bundles that no earlier part
  * has. `check` is the CRC-32C of a GROUP's outcomes, and otherwise 0.
  *
- * Adding is idempotent.  A record that the journal has already changes nothing, and any other replaces all
- * from its sequence and part on.  So copying needs no agreement on where to begin: each new connection sends
- * all records again, and a crash at any point leaves a journal that is good.  A sequencer replaces only
- * records that it had not synced, or whose preconfirmations have lapsed.  The standby must therefore take
- * records from one connection at a time, and in their order.
+ * Adding is idempotent.  A record that the journal has already changes nothing.  So copying needs no
+ * agreement on where to begin: each new connection sends all records again, and a crash at any point leaves a
+ * journal that is good.  Records must come from one connection at a time, and in their order.
+ *
+ * Another record in the same place replaces all from there on.  The journal's own publisher may always do
+ * that.  A copied record may only if it shows that the old batch can no longer count, because its writer
+ * could have been restored from a backup, and have forgotten what it had promised.
  *
  * The records of batches that are not final are also in memory.  Not thread safe. */
 #ifndef DSDN_SINKS_PUBLISH_BATCH_JOURNAL_H
@@ -58,10 +60,18 @@ const struct dsdn_batch_record *dsdn_batch_journal_after(const struct dsdn_batch
 /* The number of the newest record; 0: there is none. */
 uint64_t dsdn_batch_journal_end(const struct dsdn_batch_journal *j);
 
-/* Adds the `bytes` of another journal's record.  It is ignored if its batch is final, or if the journal has
- * only later batches: a sequencer that has restarted sends what it had left out as final.  The journal stays
- * as it was after MALFORMED, CHAIN (the part before it is missing) and TOO_LARGE (the limit above). */
-int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record, struct dsdn_error *error);
+/* Describes the `bytes` of another journal's record, without a number.  MALFORMED. */
+int dsdn_batch_journal_parse(const struct dsdn_batch_journal *j, struct dsdn_view bytes,
+                             struct dsdn_batch_record *out, struct dsdn_error *error);
+/* False for a GROUP. */
+bool dsdn_batch_record_header(const struct dsdn_batch_record *record, struct dsdn_header *out);
+
+/* Adds such bytes.  They are ignored if their batch is final, or if the journal's later batches show that: a
+ * sequencer that has restarted sends what it had left out as final.  The journal stays as it was after
+ * MALFORMED, CHAIN (the part before it is missing), LOCKED (the record in its place can still count) and
+ * TOO_LARGE (the limit above). */
+int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record, uint64_t origin_lag_max,
+                           struct dsdn_error *error);
 /* Makes all records durable.  After a failure, only a new process can use the file. */
 int dsdn_batch_journal_sync(struct dsdn_batch_journal *j, struct dsdn_error *error);
 /* The records up to this number are durable. */
@@ -90,6 +100,8 @@ bool dsdn_batch_journal_find(const struct dsdn_batch_journal *j, uint64_t sequen
 /* The same for the first batch that is not below this one. */
 bool dsdn_batch_journal_find_from(const struct dsdn_batch_journal *j, uint64_t sequence,
                                   struct dsdn_journal_batch *out);
+/* The hash of a closed batch. */
+void dsdn_journal_batch_hash(const struct dsdn_journal_batch *batch, uint8_t hash[32]);
 /* Replaces the contents of `out` by a closed batch as it was signed.  Nothing of it has been verified. */
 int dsdn_journal_batch_join(const struct dsdn_journal_batch *batch, struct dsdn_buffer *out,
                             struct dsdn_error *error);

@@ -29,6 +29,8 @@
 struct dsdn_open_batch_options {
     struct dsdn_batch_journal *journal; /* the owner syncs it */
     struct dsdn_preconfirmer *preconfirmer;
+    /* Whether another copy of the journal may yet add to it, so that nothing can be signed.  May be NULL. */
+    bool (*is_incomplete)(void *self);
     /* Whether preconfirmations are given now.  It must be false while there is an obstacle. */
     bool (*gives)(void *self);
     /* Whether the state must stay as it is for the moment, because somebody waits to read it. */

@@ -468,7 +468,9 @@ static int look_at_lock(struct dsdn_publisher *p, const struct dsdn_publisher_vi
     *fresh = false;
     if (!p->fresh_lock || (p->options.group && !dsdn_signer_fresh(p->options.signer))) return DSDN_OK;
     /* As at the genesis, a key whose epoch has no batch yet does not wait. */
-    if (!p->not_before && dsdn_head(dsdn_engine_state(view->engine))->sequence && !takes_over_ledger(p, view))
+    if (takes_over_ledger(p, view))
+        p->not_before = 0; /* it may have begun to wait in an earlier epoch */
+    else if (!p->not_before && dsdn_head(dsdn_engine_state(view->engine))->sequence)
         p->not_before = publisher_last_countable(view->head_height, publisher_lag(view->engine));
     *fresh = view->newest.height < p->not_before;
     if (*fresh) return DSDN_OK;
@@ -508,6 +510,10 @@ static int step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view
     if (rc) return rc;
     if (fresh) {
         p->state = DSDN_PUBLISHER_FRESH_LOCK;
+        return DSDN_OK;
+    }
+    if (p->open && p->open->options.is_incomplete && p->open->options.is_incomplete(o->self)) {
+        p->state = DSDN_PUBLISHER_AWAITS_STANDBY;
         return DSDN_OK;
     }
     set_clock(p, view->now_ms);

@@ -115,6 +115,7 @@ void dsdn_publisher_free(struct dsdn_publisher *p);
     X(FULL, "the limit of batches in flight is reached; waiting for their inclusion")                        \
     X(LOCKED, "it already signed a different header for the next batch; waiting until that expires")         \
     X(FRESH_LOCK, "the signer lock is new but the log is not; waiting origin_lag_max heights")               \
+    X(AWAITS_STANDBY, "it has just started, and first compares its journal with the standby's")              \
     X(NO_AUTHORITY, "this key is not the current sequencer")                                                 \
     X(NEEDS_DIRECT, "a forced-inclusion transaction must be read again")                                     \
     X(HALTED, "the log requires a newer release")

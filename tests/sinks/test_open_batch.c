@@ -342,7 +342,7 @@ static void copy_journal(uint64_t spoil)
         uint8_t bytes[1024];
         memcpy(bytes, r->bytes.bytes, r->bytes.len);
         bytes[r->bytes.len - 1] ^= r->number == spoil;
-        must(dsdn_batch_journal_add(b->journal, (struct dsdn_view){bytes, r->bytes.len}, &w.log.error));
+        must(dsdn_batch_journal_add(b->journal, (struct dsdn_view){bytes, r->bytes.len}, LAG, &w.log.error));
     }
     must(dsdn_batch_journal_sync(b->journal, &w.log.error));
 }

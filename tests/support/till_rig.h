@@ -263,8 +263,13 @@ static inline void open_publisher(struct host *h, bool fresh_lock)
     must(dsdn_preconfirmer_new(&h->key, &h->preconfirmer, &w.log.error));
     must(dsdn_publisher_new(&publisher, &h->publisher, &w.log.error));
     dsdn_publisher_set_ledger(h->publisher, &hooks);
-    const struct dsdn_open_batch_options open = {h->journal, h->preconfirmer, on_gives,  on_holds_still,
-                                                 on_watch,   on_origin,       on_refused};
+    const struct dsdn_open_batch_options open = {.journal = h->journal,
+                                                 .preconfirmer = h->preconfirmer,
+                                                 .gives = on_gives,
+                                                 .holds_still = on_holds_still,
+                                                 .watch = on_watch,
+                                                 .origin = on_origin,
+                                                 .refused = on_refused};
     must(dsdn_publisher_use_journal(h->publisher, &open, &w.log.error));
 }
 

@@ -19,16 +19,19 @@ enum fault_kind {
     FAULT_ISOLATED,
     FAULT_CUT_ONE_WAY,
     FAULT_BROKEN_CONNECTIONS,
-    FAULT_NO_CELESTIA_NODE,
+    FAULT_NO_CELESTIA_NODE, /* this and the next two are the ways in which one host cannot post */
+    FAULT_EMPTY_ACCOUNT,
+    FAULT_HANGING_POSTS,
     FAULT_HALT,
     FAULT_LOST_SUBMISSIONS,
     FAULT_KINDS
 };
 
 static const char *const fault_names[FAULT_KINDS] = {
-    "a crash",          "a power cut",        "a pause",         "a failed sync",
-    "slow syncs",       "isolation",          "a one-way cut",   "broken connections",
-    "no Celestia node", "a halt of Celestia", "lost submissions"};
+    "a crash",          "a power cut",      "a pause",       "a failed sync",
+    "slow syncs",       "isolation",        "a one-way cut", "broken connections",
+    "no Celestia node", "an empty account", "hanging posts", "a halt of Celestia",
+    "lost submissions"};
 
 struct fault {
     enum fault_kind kind;
@@ -41,6 +44,7 @@ static struct {
         char link_address[32];
         bool is_held_down; /* its service manager does not start it */
         bool may_exit;     /* a sync has failed, or will */
+        bool is_broke, has_hanging_posts;
     } hosts[HOSTS_MAX];
     bool gives_promises;
     uint64_t outage_from, outage_to; /* a by_height between these may be missed */
@@ -114,11 +118,19 @@ static void demand_promises(void)
         DEMAND(payers.promise_cnt > before, 10 * MINUTE, "no preconfirmation was given");
 }
 
+static void on_post(struct machine *from, const struct dsdn_view *, uint32_t, struct celestia_fate *fate)
+{
+    const uint32_t host = from != network.daemons[0]->machine;
+    fate->refused |= world.hosts[host].is_broke;
+    fate->lost |= world.hosts[host].has_hanging_posts;
+}
+
 static void begin(uint64_t seed, uint32_t host_cnt, const char *parameters)
 {
     memset(&world, 0, sizeof world);
     network_create(seed, (struct network_plan){
                              .ledger = payments_register(), .users = PAYERS, .parameters = parameters});
+    celestia.on_post = on_post;
     world.gives_promises = host_cnt > 1 || sim_chance(50);
     if (host_cnt > 1)
         pair_hosts();
@@ -142,12 +154,12 @@ static bool have_all_paid_since(const struct daemon *d, uint32_t first)
     return true;
 }
 
-/* Three new payments of each payer must reach every host that is left, through Celestia. */
+/* Three new payments of each payer must reach every host that can read them, through Celestia. */
 static void demand_progress(void)
 {
     const uint32_t first = payers.payment_cnt;
     for (uint32_t i = 0; i < network.daemon_cnt; i++)
-        if (!world.hosts[i].is_held_down)
+        if (!world.hosts[i].is_held_down && !network.daemons[i]->machine->celestia_cut)
             DEMAND(have_all_paid_since(network.daemons[i], first), 10 * MINUTE, "the payers were not served");
 }
 
@@ -239,8 +251,23 @@ static void set_fault(const struct fault *f, bool on)
         break;
     case FAULT_BROKEN_CONNECTIONS: m->loss_percent = on ? 60 : 0; break;
     case FAULT_NO_CELESTIA_NODE: m->celestia_cut = on; break;
+    case FAULT_EMPTY_ACCOUNT: world.hosts[f->host].is_broke = on; break;
+    case FAULT_HANGING_POSTS: world.hosts[f->host].has_hanging_posts = on; break;
     case FAULT_HALT: celestia.halted = on; break;
     default: celestia.lost_percent = celestia.unanswered_percent = on ? 40 : 0;
+    }
+}
+
+static const char *snapshot_of(uint32_t host)
+{
+    return host ? "snapshot-1" : "snapshot-0";
+}
+
+static void take_snapshots(void)
+{
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        disk_remove_tree(snapshot_of(i));
+        sim_copy(network.daemons[i]->data, snapshot_of(i));
     }
 }
 
@@ -250,6 +277,7 @@ static void play_storm(void)
     enum fault_kind kinds[3];
     struct fault faults[FAULTS_MAX];
     const uint64_t cnt = sim_between(2, FAULTS_MAX);
+    const uint64_t snapshot_ms = STEP_MS * sim_random(STORM_MS / STEP_MS);
     for (size_t i = 0; i < 3; i++) kinds[i] = (enum fault_kind)sim_random(FAULT_KINDS);
     if (network.daemon_cnt == 1) kinds[0] = FAULT_FAILED_SYNC; /* nobody else could make up for it */
     for (struct fault *f = faults; f < faults + cnt; f++) {
@@ -261,8 +289,81 @@ static void play_storm(void)
     for (uint64_t at_ms = 0; at_ms <= STORM_MS; at_ms += STEP_MS) {
         for (const struct fault *f = faults; f < faults + cnt; f++)
             if (at_ms == f->begin_ms || at_ms == f->end_ms) set_fault(f, at_ms == f->begin_ms);
+        if (at_ms == snapshot_ms) take_snapshots();
         step();
     }
+}
+
+/* Returns the host that gives a preconfirmation, right after it has. */
+static uint32_t await_promising_host(void)
+{
+    demand_promises();
+    SIM_CHECK(sequencer(), "no host is the sequencer");
+    return sequencer() != network.daemons[0];
+}
+
+/* The sequencer crashes, and returns with its last snapshot, before or after its standby begins to take over.
+ * What it has promised may be in an open batch, in a mempool, or in batches that nobody could post. */
+static void restore_sequencer(void)
+{
+    if (sim_chance(50)) take_snapshots();
+    pass(sim_chance(50) ? 0 : sim_random(20 * SECOND));
+    const uint32_t host = await_promising_host();
+    struct daemon *d = network.daemons[host];
+    world.hosts[0].is_broke = world.hosts[1].is_broke = sim_chance(50);
+    sim_run(sim_random(8 * SECOND));
+    DEMAND(ledger_of(d) && ledger_of(d)->standby.progress.has_caught_up, MINUTE, "the link did not come up");
+    set_fault(&(struct fault){.kind = FAULT_CRASH, .host = host}, true);
+    sim_note("%s is restored from a snapshot", d->machine->name);
+    disk_remove_tree(d->data);
+    sim_copy(snapshot_of(host), d->data);
+    world.hosts[0].is_broke = world.hosts[1].is_broke = false;
+    pass(sim_chance(60) ? 0 : sim_random(25 * SECOND));
+    set_fault(&(struct fault){.kind = FAULT_CRASH, .host = host}, false);
+    demand_progress();
+}
+
+static bool has_role(uint32_t host, enum ledger_role role)
+{
+    const struct ledger *l = ledger_of(network.daemons[host]);
+    return l && l->keys.role == role;
+}
+
+static uint32_t takeovers_begun(uint32_t host)
+{
+    return machine_logged(network.daemons[host]->machine, "taking over as");
+}
+
+enum victims { VICTIM_SEQUENCER, VICTIM_STANDBY, VICTIM_BOTH };
+
+static enum fault_kind any_dead_node(void)
+{
+    return (enum fault_kind)sim_between(FAULT_NO_CELESTIA_NODE, FAULT_HANGING_POSTS);
+}
+
+/* The payers must be served while one host's node is still dead, and a host that cannot post must begin no
+ * takeover.  If both nodes die, either one returns. */
+static void lose_nodes(enum victims victims, enum fault_kind kind, uint64_t takeover_ms)
+{
+    const uint32_t first = await_promising_host();
+    const uint32_t standby = !first;
+    const struct fault faults[HOSTS_MAX] = {{.kind = first ? any_dead_node() : kind, .host = 0},
+                                            {.kind = first ? kind : any_dead_node(), .host = 1}};
+    uint32_t dead = victims == VICTIM_STANDBY ? standby : first;
+    machine_forget_log(network.daemons[standby]->machine);
+    set_fault(&faults[dead], true);
+    if (victims == VICTIM_BOTH) {
+        set_fault(&faults[standby], true);
+        pass(sim_between(40 * SECOND, 2 * MINUTE));
+        SIM_CHECK(!takeovers_begun(standby), "a takeover has begun, although neither host can post");
+        dead = (uint32_t)sim_random(HOSTS_MAX);
+        set_fault(&faults[!dead], false);
+    }
+    DEMAND(has_role(!dead, LEDGER_SEQUENCER), takeover_ms, "the host that can post did not take over");
+    demand_progress();
+    SIM_CHECK(dead == first || !takeovers_begun(standby), "a standby that cannot post has begun a takeover");
+    set_fault(&faults[dead], false);
+    demand_progress();
 }
 
 /* It follows a preconfirmation at once, so the standby has promises to keep. */
@@ -283,8 +384,85 @@ SCENARIO(ledger_faults, 32)
     begin(seed, seed % 4 ? 2 : 1, nullptr);
     play_storm();
     demand_progress();
+    if (network.daemon_cnt > 1 && sim_chance(50)) restore_sequencer();
+    if (network.daemon_cnt > 1 && sim_chance(50))
+        lose_nodes((enum victims)sim_random(VICTIM_BOTH + 1), any_dead_node(), 5 * MINUTE);
     demand_promises();
     if (seed % 2) lose_sequencer();
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+SCENARIO(ledger_restored_sequencer, 8)
+{
+    begin(seed, 2, nullptr);
+    take_snapshots();
+    restore_sequencer();
+    restore_sequencer();
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+/* Eleven blocks take less than 30 s on Celestia. */
+SCENARIO(ledger_dead_node, 9)
+{
+    const enum victims victims = (enum victims)(seed % 3);
+    begin(seed, 2, nullptr);
+    lose_nodes(victims, (enum fault_kind)(FAULT_NO_CELESTIA_NODE + (seed / 3 % 3)),
+               victims == VICTIM_BOTH ? 5 * MINUTE : 11 * CELESTIA_BLOCK_MS);
+    demand_promises();
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+/* No transaction arrives, so no batch is overdue for a minute. */
+SCENARIO(ledger_idle_without_node, 1)
+{
+    begin(seed, 2, nullptr);
+    payers_settle();
+    DEMAND(payers_have_ended(), 10 * MINUTE, "the payments did not become final");
+    set_fault(&(struct fault){.kind = FAULT_NO_CELESTIA_NODE}, true);
+    DEMAND(takeovers_begun(1), 20 * SECOND, "the standby did not begin to take over");
+    set_fault(&(struct fault){.kind = FAULT_NO_CELESTIA_NODE}, false);
+    DEMAND(has_role(0, LEDGER_STANDBY), MINUTE, "the roles did not change");
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+/* A takeover cannot be undone, so it would end the preconfirmations of a sequencer that returns. */
+SCENARIO(ledger_broke_standby, 1)
+{
+    begin(seed, 2, nullptr);
+    set_fault(&(struct fault){.kind = FAULT_EMPTY_ACCOUNT, .host = 1}, true);
+    set_fault(&(struct fault){.kind = FAULT_CRASH}, true);
+    pass(2 * MINUTE);
+    set_fault(&(struct fault){.kind = FAULT_CRASH}, false);
+    demand_progress();
+    demand_promises();
+    SIM_CHECK(!takeovers_begun(1), "a standby that cannot post has begun a takeover");
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+static struct {
+    uint32_t delay; /* of each submission, in blocks */
+    uint32_t cnt[HOSTS_MAX];
+} posts;
+
+static void count_post(struct machine *from, const struct dsdn_view *, uint32_t, struct celestia_fate *fate)
+{
+    posts.cnt[from != network.daemons[0]->machine]++;
+    fate->delay = posts.delay;
+}
+
+/* The standby pays nothing while submissions take up to three blocks, and little when they take longer. */
+SCENARIO(ledger_standby_fees, 1)
+{
+    begin(seed, 2, nullptr);
+    posts = (typeof(posts)){};
+    celestia.on_post = count_post;
+    for (; posts.delay < 3; posts.delay++) pass(3 * MINUTE);
+    SIM_CHECK(!posts.cnt[1], "the standby has posted %u times beside a healthy sequencer", posts.cnt[1]);
+    posts = (typeof(posts)){.delay = 4};
+    pass(20 * MINUTE);
+    SIM_CHECK(4 * posts.cnt[1] < posts.cnt[0], "the standby has posted %u times, and the sequencer %u times",
+              posts.cnt[1], posts.cnt[0]);
+    SIM_CHECK(!takeovers_begun(1), "the standby has replaced a sequencer that is only slow");
     SIM_CHECK(!finish(), "a preconfirmation has lapsed");
 }
 
