@@ -1,11 +1,12 @@
 /* memory.c: what the state of a large network takes: bytes a row of every table, by what they are for.
  *
  *     bench-memory [--nodes N] [--chunks N] [--replicas N] [--each N]
+ *     bench-memory --references N
  *
  * Writes the rows as reducers would leave them (10,000 nodes in 40 zones, 1,000,000 chunks, of objects with
  * --each 100 of them, 3 live replicas a chunk where placement plans them, a nonce for every node), without
  * the events that lead there.  Bytes are those a table has asked the system for; what was never touched is
- * not resident.
+ * not resident.  With --references, the state has only so many references of transactions.
  */
 #include "bench/workload.h"
 #include "log/hash.h"
@@ -25,6 +26,7 @@ enum { ZONES = 40, CHUNK_SIZE = 1 << 20, STEP = 4096 };
 
 struct network {
     uint32_t nodes, chunks, replicas, each; /* each: chunks of an object */
+    uint32_t references;
 };
 
 static void id_of(const char *what, uint32_t number, uint8_t out[32])
@@ -135,6 +137,20 @@ static int put_chunks(struct dsdn_state *s, const struct network *w, struct dsdn
     return rc;
 }
 
+static int put_references(struct dsdn_state *s, uint32_t cnt, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint32_t number = 0; number < cnt; number++) {
+        uint8_t key[32];
+        if (number % STEP == 0 && (rc = room(s, dsdn_sys_TABLE_dsdn_reference, STEP, error))) break;
+        id_of("bench/reference", number, key);
+        struct dsdn_sys_row_dsdn_reference *r = dsdn_sys_dsdn_reference_edit(s, dsdn_sys_dsdn_reference_insert(s, key));
+        r->sequence = number / STEP;
+        r->digest_len = sizeof r->digest;
+    }
+    return rc;
+}
+
 static void print_tables(const struct dsdn_state *s)
 {
     size_t sum = 0;
@@ -167,8 +183,8 @@ static int measure(const struct network *w, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_state *s = dsdn_engine_state_for_restore(e);
     double start = workload_now();
-    rc = put_nodes(s, w, error);
-    if (!rc) rc = put_chunks(s, w, error);
+    rc = w->references ? put_references(s, w->references, error) : put_nodes(s, w, error);
+    if (!rc && !w->references) rc = put_chunks(s, w, error);
     if (!rc) {
         double built = workload_now() - start;
         size_t now = resident();
@@ -178,8 +194,9 @@ static int measure(const struct network *w, struct dsdn_error *error)
         rc = dsdn_engine_root(e, 2, &roots, error);
         printf("with all trees of roots %.1f MB, after %.2f s on 2 threads\n",
                (double)(resident() - before) / 1e6, workload_now() - start);
-        printf("Chunks, %u to a file | Chunks = %u | Memory = %.0f MB | With the Merkle trees = %.0f MB\n", w->each, w->chunks,
-               (double)(now - before) / 1e6, (double)(resident() - before) / 1e6);
+        if (!w->references)
+            printf("Chunks, %u to a file | Chunks = %u | Memory = %.0f MB | With the Merkle trees = %.0f MB\n", w->each, w->chunks,
+                   (double)(now - before) / 1e6, (double)(resident() - before) / 1e6);
     }
     dsdn_engine_free(e);
     return rc;
@@ -191,6 +208,7 @@ int main(int argc, char **argv)
                                             {"chunks", required_argument, NULL, 'c'},
                                             {"replicas", required_argument, NULL, 'r'},
                                             {"each", required_argument, NULL, 'e'},
+                                            {"references", required_argument, NULL, 'f'},
                                             {NULL, 0, NULL, 0}};
     struct network w = {.nodes = 10000, .chunks = 1000000, .replicas = 3, .each = 100};
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -199,12 +217,13 @@ int main(int argc, char **argv)
         case 'n': w.nodes = (uint32_t)strtoul(optarg, NULL, 10); break;
         case 'c': w.chunks = (uint32_t)strtoul(optarg, NULL, 10); break;
         case 'e': w.each = (uint32_t)strtoul(optarg, NULL, 10); break;
+        case 'f': w.references = (uint32_t)strtoul(optarg, NULL, 10); break;
         case 'r': w.replicas = (uint32_t)strtoul(optarg, NULL, 10); break;
         default: known = false;
         }
     if (!known || optind != argc || !w.nodes || !w.chunks || !w.replicas || !w.each ||
         w.replicas > DSDN_PLACEMENT_MAX) {
-        fprintf(stderr, "usage: bench-memory [--nodes N] [--chunks N] [--replicas 1..16] [--each N]\n");
+        fprintf(stderr, "usage: bench-memory [--nodes N] [--chunks N] [--replicas 1..16] [--each N] [--references N]\n");
         return 1;
     }
     int rc = measure(&w, &error);

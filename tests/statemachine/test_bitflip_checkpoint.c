@@ -25,6 +25,14 @@ static void export(void)
     scratch_remove(&scratch);
 }
 
+/* Of a table in the file, which has only those of its form. */
+static uint32_t place_of(uint32_t table)
+{
+    uint32_t place = 0;
+    for (uint32_t t = 0; t < table; t++) place += fixture_has(dsdn_engine_state(engine), dsdn_engine_catalogue(engine), t);
+    return place;
+}
+
 /* Makes `bytes` a checkpoint of so many rows a table; the first chunk has as many replicas, at most 3. */
 static void export_rows(uint32_t rows)
 {
@@ -175,8 +183,10 @@ static void reroot(uint8_t *p, size_t n)
 {
     struct places at = find(p);
     struct dsdn_roots roots;
-    uint32_t cnt;
-    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(engine, &cnt);
+    uint32_t all, cnt = 0;
+    const struct dsdn_table_desc *const *known = dsdn_engine_tables(engine, &all), *tables[DSDN_STATE_TABLES_MAX];
+    for (uint32_t t = 0; t < all; t++)
+        if (fixture_has(dsdn_engine_state(engine), dsdn_engine_catalogue(engine), t)) tables[cnt++] = known[t];
     for (uint32_t i = 0; i < cnt; i++) memcpy(roots.tables[i], p + at.directory + 64 * (size_t)i + 32, 32);
     dsdn_roots_of_form(tables, cnt, dsdn_load32(p + 8), &roots);
     memcpy(p + 96, roots.state, 32);
@@ -271,7 +281,7 @@ static void test_false_rows(void **state)
 {
     (void)state;
     size_t at;
-    uint32_t block = block_of(bytes, neutral_TABLE_chunk, &at), row_len;
+    uint32_t block = block_of(bytes, place_of(neutral_TABLE_chunk), &at), row_len;
     struct places places = find(bytes);
     row_len = dsdn_load32(bytes + places.blocks + 8 * (size_t)block);
     assert_true(row_len > 200);
@@ -288,7 +298,7 @@ static void test_false_rows(void **state)
     hostile(count, "\13", 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
     hostile32(count + 1, 0x7fffffff, DSDN_E_MALFORMED);
     hostile32(count + 1, dsdn_load32(bytes + count + 5), DSDN_E_MALFORMED); /* twice the same */
-    hostile32(count + 1, dsdn_load32(bytes + places.directory + 64u * neutral_TABLE_node + 4),
+    hostile32(count + 1, dsdn_load32(bytes + places.directory + 64u * place_of(neutral_TABLE_node) + 4),
               DSDN_E_MALFORMED);
 }
 
@@ -298,7 +308,7 @@ static void test_left_over(void **state)
     (void)state;
     size_t at;
     export_rows(1);
-    block_of(bytes, neutral_TABLE_node, &at);
+    block_of(bytes, place_of(neutral_TABLE_node), &at);
     size_t address_len = at + 32 + 8 + 8 + 8 + 4;
     assert_in_range(bytes[address_len], 1, 48);
     hostile(address_len, &(uint8_t){(uint8_t)(bytes[address_len] - 1)}, 1, DSDN_E_MALFORMED,
@@ -312,8 +322,8 @@ static void test_seam(void **state)
     export_rows(3000);
     struct places places = find(bytes);
     size_t at;
-    uint32_t block = block_of(bytes, neutral_TABLE_node, &at);
-    assert_int_equal(dsdn_load32(bytes + places.directory + 64u * neutral_TABLE_node + 12), 2);
+    uint32_t block = block_of(bytes, place_of(neutral_TABLE_node), &at);
+    assert_int_equal(dsdn_load32(bytes + places.directory + 64u * place_of(neutral_TABLE_node) + 12), 2);
     hostile(at + dsdn_load32(bytes + places.blocks + 8 * (size_t)block), "\0\0\0\0", 4, DSDN_E_MALFORMED,
             DSDN_E_MALFORMED);
 }
@@ -466,7 +476,7 @@ static void test_a_table_of_another_id_or_role(void **state)
 /* The rows are counted against their bytes before memory is reserved for them. */
 static void test_rows_must_fit_their_block(void **state)
 {
-    const size_t count = find(bytes).directory + 64u * neutral_TABLE_node + 4;
+    const size_t count = find(bytes).directory + 64u * place_of(neutral_TABLE_node) + 4;
     const uint32_t counts[] = {1, dsdn_load32(bytes + count + 12) / 40}; /* a row has 61 to 109 bytes */
     (void)state;
     for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {

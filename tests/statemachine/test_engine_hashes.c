@@ -167,6 +167,7 @@ static void root_of_form(unsigned form)
                 uint32_t t = 0, cnt = 0;
                 while (t < table_cnt && (tables[t]->id != id || tables[t]->role != role)) t++;
                 if (t == table_cnt || (form == 2 && !log_state(&l)->tables[t].live_cnt)) continue;
+                if (form == 1 && role == 0 && id > 14) continue; /* its list is closed */
                 any = true;
                 for (size_t i = 0; i < rows.cnt; i++) {
                     if (rows.rows[i].table != id) continue;

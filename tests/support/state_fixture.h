@@ -152,7 +152,9 @@ static inline void fixture_columns(struct dsdn_state *s, uint32_t table, uint32_
 static inline bool fixture_has(const struct dsdn_state *s, const struct dsdn_catalogue *catalogue, uint32_t table)
 {
     const uint16_t *known = catalogue->form_1;
-    if (!known || dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) || table < DSDN_SYSTEM_TABLES) return true;
+    if (dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0)) return true;
+    if (table < DSDN_SYSTEM_TABLES) return table != dsdn_sys_TABLE_dsdn_reference;
+    if (!known) return true;
     while (*known && *known != s->tables[table].desc->id) known++;
     return *known;
 }
