@@ -57,6 +57,7 @@ static const struct page pages[] = {
      "getNodeHealth", "Whether this coordinator can reach the node, and when it last did",
      PAGE_JSON("{reachable:boolean|null last_contact_ms:integer|null reason:string bad_replicas:integer}")},
     ROUTE_NONCE,
+    ROUTE_REFERENCE,
     {{GET("/faucet/{address}", faucet_challenge), ALWAYS, .any_origin = true, .params = {{"address", DSDN_PARAM_ID}, {"amount", DSDN_PARAM_U64}}},
      "getFaucetChallenge", "The challenge to solve for a payment from the faucet, or why it would not pay",
      PAGE_JSON("{" FAUCET " time:decimal challenge:hex bits:integer}")},

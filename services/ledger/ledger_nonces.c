@@ -29,6 +29,7 @@ struct counter {
     uint64_t awaited;            /* those below have arrived, or have lapsed */
     uint64_t gap_first, gap_end; /* these were left out */
     uint64_t slice, handed_by[SLICES];
+    uint32_t spared[DSDN_NONCE_WINDOW]; /* the low bits of some that have arrived, each at its remainder */
 };
 
 struct nonce_counters {
@@ -100,12 +101,12 @@ static void let_lapse(struct counter *c, uint64_t now_ms)
     c->slice = slice;
 }
 
-/* Returns the first of them.  Nonces that were never used are handed out again once they have taken up the
- * whole reach, since no higher one could run. */
+/* Returns the first of them.  Nonces that were never used are handed out again when the new ones would be
+ * beyond the reach, and so could not run. */
 static uint64_t hand_out(struct counter *c, uint64_t highest, uint64_t floor, uint64_t cnt, uint64_t now_ms)
 {
     let_lapse(c, now_ms);
-    if (c->handed > floor && c->handed - highest >= DSDN_NONCE_REACH) {
+    if (c->handed > floor && c->handed + cnt - highest > DSDN_NONCE_REACH) {
         c->handed = c->gap_first = c->gap_end = 0;
         memset(c->handed_by, 0, sizeof c->handed_by);
     }
@@ -137,11 +138,21 @@ uint64_t ledger_nonces_ceiling(void *self, const struct dsdn_state *s, const uin
     for (let_lapse(c, clock_ticks()); c->awaited <= c->handed; c->awaited++) {
         if (c->awaited >= c->gap_first && c->awaited < c->gap_end)
             c->awaited = c->gap_end - 1;
-        else if (!dsdn_nonce_is_spent(nonces, c->awaited) &&
+        else if (c->spared[c->awaited % DSDN_NONCE_WINDOW] != (uint32_t)c->awaited &&
+                 !dsdn_nonce_is_spent(nonces, c->awaited) &&
                  !dsdn_pool_find(l->seq.pool, key, c->awaited, 0, &unused))
             return c->awaited + DSDN_NONCE_WINDOW - 1;
     }
     return UINT64_MAX;
+}
+
+void ledger_nonces_spare(struct ledger *l, const uint8_t key[32], uint64_t nonce)
+{
+    struct counter *c = find(l, key);
+    if (!c) return;
+    c->spared[nonce % DSDN_NONCE_WINDOW] = (uint32_t)nonce;
+    (void)ledger_nonces_ceiling(l, host_state(&l->seq.host),
+                                key); /* moves on, before the place is needed again */
 }
 
 /* ---- the request ---- */

@@ -26,6 +26,9 @@ void ledger_serve_nonces(void *self, struct dsdn_request *r);
 
 /* The pool has a transaction of this key, so its worker is at work.  Returns whether the key is shared. */
 bool ledger_nonces_note_use(struct ledger *l, const uint8_t key[32]);
+/* The pool has accepted this nonce for a transaction that may leave it unused, so nothing must wait for it.
+ */
+void ledger_nonces_spare(struct ledger *l, const uint8_t key[32], uint64_t nonce);
 
 /* The highest nonce of the key that may run after this state. */
 uint64_t ledger_nonces_ceiling(void *self, const struct dsdn_state *s, const uint8_t key[32]);

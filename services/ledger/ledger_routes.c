@@ -3,7 +3,6 @@
 
 #include "net/request_parts.h"
 #include "statemachine/final.h"
-#include "views/event.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -128,13 +127,7 @@ void ledger_write_outcome(const struct ledger *l, struct dsdn_text *t, const str
     dsdn_text_member_u64(t, "sequence", row->sequence);
     dsdn_text_member_u64(t, "bundle", row->bundle);
     dsdn_text_member_u64(t, "rejected_events", row->rejected_cnt);
-    if (!row->rejected_cnt) return;
-    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(dsdn_follow_engine(l->seq.follow));
-    const uint16_t code = DSDN_OUTCOME_CODE(row->outcome);
-    dsdn_text_member_u64(t, "event", row->event);
-    dsdn_text_member_string(
-        t, "code", code ? dsdn_code_name(catalogue, code) : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(row->outcome)));
-    dsdn_text_member_string(t, "message", event_meaning(catalogue, row->outcome));
+    if (row->rejected_cnt) serve_write_rejection(&l->seq, t, row->event, row->outcome);
 }
 
 /* The answers of one pass are mostly from one batch. */

@@ -118,6 +118,16 @@ static void write_event(struct dsdn_text *t, const struct dsdn_event_desc *e, ui
     dsdn_text_close(t, '}');
 }
 
+static void write_marker(struct dsdn_text *t, const char *name, const struct dsdn_event_desc *marker,
+                         uint64_t protocol)
+{
+    dsdn_text_key(t, name);
+    if (marker)
+        write_event(t, marker, protocol);
+    else
+        dsdn_text_null(t);
+}
+
 static void write_events(struct dsdn_text *t, const struct ledger *l, const struct dsdn_state *s)
 {
     const struct dsdn_event_table *table = catalogue_of(l)->events;
@@ -129,12 +139,10 @@ static void write_events(struct dsdn_text *t, const struct ledger *l, const stru
         if (is_signed && e->since <= protocol && !is_marker) write_event(t, e, protocol);
     }
     dsdn_text_close(t, ']');
-    const struct dsdn_event_desc *marker = ledger_builtin(l, s, DSDN_TYPE_ATOMIC);
-    dsdn_text_key(t, "atomic");
-    if (marker)
-        write_event(t, marker, protocol);
-    else
-        dsdn_text_null(t);
+    write_marker(t, "atomic", ledger_builtin(l, s, DSDN_TYPE_ATOMIC), protocol);
+    write_marker(t, "reference",
+                 dsdn_references_remembered(s) ? ledger_builtin(l, s, DSDN_TYPE_REFERENCE) : nullptr,
+                 protocol);
 }
 
 static void write_indexes(struct dsdn_text *t, const struct dsdn_table_desc *table)

@@ -82,29 +82,16 @@ static void wake(struct waiting_request *s)
 
 /* ---- passes ---- */
 
-/* The pool drops a transaction that crashes the rules, for example.  Its client learns the reason when it
- * submits it again. */
-static bool is_abandoned(const struct ledger *l, const struct waiter *w)
-{
-    const uint64_t now_ms = clock_time();
-    struct dsdn_view bytes;
-    const uint64_t until_ms = w->terms.valid_until;
-    if (ledger_preconfirm_holds(l, w->terms.id)) return false;
-    if (until_ms && (now_ms > until_ms || dsdn_head(host_state(&l->seq.host))->time_ms > until_ms))
-        return false; /* a final batch will bring "never" */
-    return !dsdn_pool_find(l->seq.pool, w->terms.author, w->terms.nonce, now_ms, &bytes);
-}
-
 /* True: it has its last line. */
 static bool look_at(struct waiting_request *s, const struct outcomes_view *v, struct waiter *w,
                     uint64_t now_ms, bool takes_bundles)
 {
-    struct outcome_row row;
-    const enum fate fate = outcomes_fate(v, &w->terms, &row);
-    if (waiting_write_answer(s, w, fate, &row) || waiting_write_preconfirmation(s, w)) return true;
+    const struct finding found = waiting_find_fate(s->ledger, v, w);
+    const enum fate fate = found.fate;
+    if (waiting_write_answer(s, w, &found) || waiting_write_preconfirmation(s, w)) return true;
     if (fate == FATE_OPEN && !takes_bundles && !ledger_preconfirm_holds(s->ledger, w->terms.id))
         waiting_write_refusal(&s->lines, w->terms.id, nullptr, waiting_refusal_of_server(s->ledger));
-    else if (now_ms >= w->end_ms || (fate == FATE_OPEN && is_abandoned(s->ledger, w)))
+    else if (now_ms >= w->end_ms || (fate == FATE_OPEN && waiting_is_abandoned(s->ledger, w)))
         waiting_write_no_answer(s, w, fate);
     else
         return false;
@@ -136,10 +123,10 @@ static bool continue_pass(struct waiting_request *s, const struct outcomes_view 
 static bool leaves_early(const struct waiting_request *s, const struct outcomes_view *v,
                          const struct waiter *w, uint64_t now_ms)
 {
-    struct outcome_row row;
+    struct dsdn_view original;
     return now_ms >= w->early_end_ms || now_ms >= w->end_ms ||
-           ledger_preconfirmation(s->ledger, w->terms.id, nullptr) ||
-           (v && outcomes_fate(v, &w->terms, &row) != FATE_OPEN);
+           waiting_preconfirmation(s->ledger, w, nullptr, &original) ||
+           (v && waiting_find_fate(s->ledger, v, w).fate != FATE_OPEN);
 }
 
 /* Those who leave the short list without a last line go behind the place of the pass, which looks at them

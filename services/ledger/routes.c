@@ -39,7 +39,7 @@ static const struct page ledger_pages[] = {
      "The events, tables and codes of the rules in force",
      PAGE_JSON(
          "{" STAMP
-         " catalogue:string rules:integer events:[object] atomic:object|null tables:[object] codes:[object]}"),
+         " catalogue:string rules:integer events:[object] atomic:object|null reference:object|null tables:[object] codes:[object]}"),
      .inputs = schema_inputs}, /* clients send their selection along, to find a server that can answer it */
     {{GET("/row/{table}", ledger_serve_row),
       .params = {{"table", DSDN_PARAM_TEXT}, {"key", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}}},
@@ -104,9 +104,17 @@ static const struct page ledger_pages[] = {
          " state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string? "
          "included_height:integer|null}")}};
 
-static const struct page sequencer_pages[] = {
-    ROUTE_BUNDLES, ROUTE_STATUS, ROUTE_HEALTH,  ROUTE_READY,   ROUTE_METRICS,
-    ROUTE_EVENTS,  ROUTE_NONCE,  ROUTE_GENESIS, ROUTE_NETWORK, DASHBOARD_PAGES(serve_dashboard)};
+static const struct page sequencer_pages[] = {ROUTE_BUNDLES,
+                                              ROUTE_STATUS,
+                                              ROUTE_HEALTH,
+                                              ROUTE_READY,
+                                              ROUTE_METRICS,
+                                              ROUTE_EVENTS,
+                                              ROUTE_NONCE,
+                                              ROUTE_REFERENCE,
+                                              ROUTE_GENESIS,
+                                              ROUTE_NETWORK,
+                                              DASHBOARD_PAGES(serve_dashboard)};
 
 static const struct schema schemas[] = {SCHEMA_CHECKPOINT, {NULL, NULL}};
 
@@ -119,7 +127,8 @@ const struct dsdn_route *ledger_routes(struct ledger *l)
     memcpy(l->pages + own_cnt, sequencer_pages, sizeof sequencer_pages);
     for (size_t i = 0; i < cnt; i++) { /* what a web client needs is public, or signed */
         struct dsdn_route *route = &l->pages[i].route;
-        route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_nonce;
+        route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_nonce ||
+                            route->answer == serve_reference;
     }
     struct dsdn_route *routes =
         openapi_first_routes(&l->seq.serve.openapi, "dsdn-coordinator", l->pages, cnt, schemas);

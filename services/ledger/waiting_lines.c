@@ -41,14 +41,19 @@ static void write_verdict(struct dsdn_text *t, const uint8_t id[32], const char 
     waiting_end_line(t);
 }
 
-bool waiting_write_answer(struct waiting_request *s, const struct waiter *w, enum fate fate,
-                          const struct outcome_row *row)
+bool waiting_write_answer(struct waiting_request *s, const struct waiter *w, const struct finding *found)
 {
     struct dsdn_text *t = &s->lines;
     const uint8_t *id = w->terms.id;
-    if (fate == FATE_FINAL || (fate == FATE_INCLUDED && w->goal != GOAL_FINAL)) {
+    const enum fate fate = found->fate;
+    if (found->has_other_events) {
+        waiting_write_refusal(
+            t, id, nullptr,
+            (struct refusal){"REFERENCE_USED", "its author has used this reference for other events", false});
+    } else if (fate == FATE_FINAL || (fate == FATE_INCLUDED && w->goal != GOAL_FINAL)) {
         begin_line(t, id, fate == FATE_FINAL ? "final" : "included");
-        ledger_write_included(s->ledger, t, row);
+        ledger_write_included(s->ledger, t, &found->row);
+        if (found->is_repeated) waiting_write_flag(t, "repeated", true);
         waiting_end_line(t);
     } else if (fate == FATE_NEVER_NONCE_USED) {
         write_verdict(t, id, "never", "NONCE_USED",
@@ -69,13 +74,18 @@ bool waiting_write_preconfirmation(struct waiting_request *s, struct waiter *w)
 {
     struct dsdn_text *t = &s->lines;
     struct dsdn_preconfirmation p;
-    if (!w->wants_preconfirmation || !ledger_preconfirmation(s->ledger, w->terms.id, &p)) return false;
+    struct dsdn_view original;
+    if (!w->wants_preconfirmation || !waiting_preconfirmation(s->ledger, w, &p, &original)) return false;
     struct outcome_row row = {.sequence = p.terms.sequence, .bundle = p.entry.bundle};
     row.rejected_cnt = dsdn_ledger_rejections(p.entry.outcomes, p.entry.outcome_cnt, &row.event);
     if (row.rejected_cnt) row.outcome = p.entry.outcomes[row.event];
     begin_line(t, w->terms.id, "preconfirmed");
     ledger_write_outcome(s->ledger, t, &row);
     waiting_write_flag(t, "waits", w->goal != GOAL_PRECONFIRMED);
+    if (original.len) {
+        waiting_write_flag(t, "repeated", true);
+        dsdn_text_member_hex(t, "original", original.bytes, original.len);
+    }
     dsdn_text_key(t, "preconfirmation");
     dsdn_preconfirmation_write(t, &p);
     waiting_end_line(t);

@@ -2,6 +2,7 @@
 #ifndef DSDN_SERVICES_LEDGER_WAITING_PRIVATE_H
 #define DSDN_SERVICES_LEDGER_WAITING_PRIVATE_H
 
+#include "log/reference.h"
 #include "services/ledger/ledger.h"
 
 enum { HEARTBEAT_MS = 5000, TOKEN_LEN = 16, LINES_MAX = 64 << 20, STEP_MS = 2, CLOCK_EVERY = 64 };
@@ -14,6 +15,17 @@ struct waiter {
     uint64_t early_end_ms; /* it is in the short list until then */
     enum goal goal;
     bool wants_preconfirmation; /* and has not got it */
+    bool has_reference;
+    uint8_t reference[DSDN_REFERENCE_LEN],
+        digest[DSDN_REFERENCE_DIGEST_LEN]; /* the latter is of its events */
+};
+
+/* What the log says of a waiter. */
+struct finding {
+    enum fate fate;
+    struct outcome_row row; /* if the fate has an outcome */
+    bool is_repeated;       /* that outcome is of an earlier transaction with its reference */
+    bool has_other_events;  /* than that one, which is final */
 };
 
 struct waiting_place {
@@ -77,6 +89,21 @@ static inline size_t early_cnt(const struct waiting_request *s)
     return s->early.len / sizeof(struct waiter);
 }
 
+/* ---- waiting_fate.c ---- */
+
+/* Sets the members that describe the transaction. */
+void waiting_read_terms(const struct ledger *l, const struct dsdn_bundle *bundle, const uint8_t id[32],
+                        struct waiter *w);
+struct finding waiting_find_fate(const struct ledger *l, const struct outcomes_view *v,
+                                 const struct waiter *w);
+/* Whether it has a preconfirmation or is about to get one, be it its own or its original's. */
+bool waiting_is_promised(const struct ledger *l, const struct waiter *w);
+/* False: there is none yet.  `out` may be nullptr.  *original is empty if it is the waiter's own. */
+bool waiting_preconfirmation(const struct ledger *l, const struct waiter *w, struct dsdn_preconfirmation *out,
+                             struct dsdn_view *original);
+/* For a waiter whose fate is open: whether nothing is on its way that would decide it. */
+bool waiting_is_abandoned(const struct ledger *l, const struct waiter *w);
+
 /* ---- waiting_lines.c ---- */
 
 struct refusal {
@@ -93,8 +120,7 @@ void waiting_end_line(struct dsdn_text *t);
 void waiting_write_end(struct dsdn_text *t);
 
 /* These two return whether they have written the waiter's last line. */
-bool waiting_write_answer(struct waiting_request *s, const struct waiter *w, enum fate fate,
-                          const struct outcome_row *row);
+bool waiting_write_answer(struct waiting_request *s, const struct waiter *w, const struct finding *found);
 bool waiting_write_preconfirmation(struct waiting_request *s, struct waiter *w);
 
 void waiting_write_no_answer(struct waiting_request *s, const struct waiter *w, enum fate fate);

@@ -46,18 +46,17 @@ static void judge(struct waiting_request *s, const struct dsdn_bundle *bundle, c
                   struct refusal *refusal)
 {
     const struct outcomes_view v = outcomes_view(s->ledger->outcomes);
-    struct waiter w = {.terms = {.nonce = bundle->nonce, .valid_until = bundle->valid_until},
-                       .end_ms = clock_ticks() + s->timeout_ms,
+    struct waiter w = {.end_ms = clock_ticks() + s->timeout_ms,
                        .early_end_ms = clock_ticks() + EARLY_MS,
                        .goal = s->goal,
                        .wants_preconfirmation = s->wants_preconfirmation};
-    struct outcome_row row;
-    memcpy(w.terms.id, id, 32);
-    memcpy(w.terms.author, bundle->author, 32);
-    const enum fate fate = outcomes_fate(&v, &w.terms, &row);
-    if (waiting_write_answer(s, &w, fate, &row)) return;
-    if (ledger_preconfirm_holds(s->ledger, id)) refusal = nullptr;
+    waiting_read_terms(s->ledger, bundle, id, &w);
+    if (!refusal && w.has_reference) ledger_nonces_spare(s->ledger, bundle->author, bundle->nonce);
     if (!refusal) note_key(s, bundle->author);
+    const struct finding found = waiting_find_fate(s->ledger, &v, &w);
+    const enum fate fate = found.fate;
+    if (waiting_write_answer(s, &w, &found)) return;
+    if (refusal && waiting_is_promised(s->ledger, &w)) refusal = nullptr;
     if (refusal && fate == FATE_DISPLACED)
         *refusal = (struct refusal){"NONCE_USED", dsdn_pool_answer_text(DSDN_POOL_NONCE_USED), true};
     if (refusal && (fate == FATE_OPEN || fate == FATE_DISPLACED)) {
@@ -90,12 +89,21 @@ static void on_judged(void *self, struct dsdn_view bytes, const uint8_t id[32], 
     s->judged_cnt++;
 }
 
-static bool has_outcome(void *self, const uint8_t id[32])
+static bool has_outcome(void *self, struct dsdn_view bytes, const uint8_t id[32])
 {
     const struct waiting_request *s = self;
     const struct outcomes_view v = outcomes_view(s->ledger->outcomes);
+    const uint8_t *end = bytes.bytes;
+    struct dsdn_bundle bundle;
     struct outcome_row row;
-    return ledger_preconfirm_holds(s->ledger, id) || outcomes_find(&v, id, &row);
+    struct waiter w = {};
+    if (outcomes_find(&v, id, &row)) return true;
+    if (dsdn_bundle_next(bytes.bytes, &end, bytes.bytes + bytes.len, &bundle, nullptr) ||
+        bundle.kind == DSDN_BUNDLE_AUTHORITY)
+        return false;
+    waiting_read_terms(s->ledger, &bundle, id, &w);
+    return waiting_is_promised(s->ledger, &w) ||
+           (w.has_reference && waiting_find_fate(s->ledger, &v, &w).is_repeated);
 }
 
 /* ---- responding ---- */

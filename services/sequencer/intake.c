@@ -110,7 +110,7 @@ struct intake_job {
     bool in_vain;          /* one was refused, or known */
     uint32_t forged;       /* signatures that do not verify: each costs as much as a good one */
     uint32_t verified;     /* bundles at the front of `rest` that have been in a group of signatures */
-    bool (*has_outcome)(void *self, const uint8_t id[32]); /* NULL: nothing is skipped */
+    bool (*has_outcome)(void *self, struct dsdn_view bundle, const uint8_t id[32]); /* NULL: nothing is skipped */
     struct dsdn_buffer stopped_keys;                       /* whose bundles are skipped */
     bool stops_all;
 };
@@ -146,7 +146,7 @@ void intake_cancel(struct intake_job *job)
     free(job);
 }
 
-void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, const uint8_t id[32]))
+void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, struct dsdn_view bundle, const uint8_t id[32]))
 {
     job->has_outcome = has_outcome;
 }
@@ -187,7 +187,7 @@ static bool judge_one(struct intake_job *job)
         dsdn_fail(&why, DSDN_E_AGAIN, "an earlier transaction of this request was refused, and this one must not pass it");
     } else {
         answer = intake_offer_and_share(job->queue->sequencer, job->rest.bytes, job->rest.len, &bundle.len, id, &why);
-        if (job->has_outcome && answer > DSDN_POOL_KNOWN && bundle.len && !job->has_outcome(job->self, id))
+        if (job->has_outcome && answer > DSDN_POOL_KNOWN && bundle.len && !job->has_outcome(job->self, bundle, id))
             stop_key(job, bundle.bytes + DSDN_BUNDLE_AT_AUTHOR);
     }
     job->listener->judged(job->self, bundle, id, answer, &why);

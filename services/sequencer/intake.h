@@ -37,7 +37,7 @@ void intake_cancel(struct intake_job *job);
 
 /* Call it right after intake_submit.  Once the pool has refused a transaction that has no outcome, the job skips that
  * key's later ones, which would otherwise run before it.  `has_outcome` gets the listener's `self`. */
-void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, const uint8_t id[32]));
+void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, struct dsdn_view bundle, const uint8_t id[32]));
 const char *intake_answer_name(enum dsdn_pool_answer answer);
 
 /* intake_request takes up a request with bundles.  It is answered when all of them are judged, and what it

@@ -80,6 +80,15 @@ static const struct page_input events_inputs[] = {
      "The highest nonce of a key in the part of the log that this coordinator has read",                     \
      PAGE_JSON("{nonce:integer pending:integer?}")}
 
+#define ROUTE_REFERENCE                                                                                       \
+    {{GET("/reference/{author}/{hash}", serve_reference),                                                     \
+      .params = {{"author", DSDN_PARAM_ID}, {"hash", DSDN_PARAM_ID}}},                                        \
+     "getReference",                                                                                          \
+     "The position and the first rejected event of the transaction that has used a reference",                \
+     PAGE_JSON(                                                                                               \
+         "{state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? " \
+         "message:string? digest:string}")}
+
 #define ROUTE_GENESIS                                                                                        \
     {{GET("/genesis", joining_genesis), ALWAYS}, "getGenesis", "The genesis file", PAGE_JSON(SCHEMA_EVENT)}
 

@@ -3,6 +3,9 @@
 #include "adapters/p2p/soft.h"
 #include "log/text/paths.h"
 #include "services/sequencer/sequencer.h"
+#include "statemachine/final.h"
+#include "statemachine/references.h"
+#include "views/event.h"
 
 #include <stdlib.h>
 
@@ -98,6 +101,38 @@ void serve_nonce(void *self, struct dsdn_request *r)
     if (pooled > nonce) dsdn_text_format(&t, ",\"pending\":%llu", (unsigned long long)pooled);
     dsdn_text_put(&t, "}\n", 2);
     dsdn_answer_text(r, 200, "application/json", &t);
+}
+
+void serve_write_rejection(const struct sequencer *seq, struct dsdn_text *t, uint32_t event, dsdn_outcome outcome)
+{
+    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(dsdn_follow_engine(seq->follow));
+    const uint16_t code = DSDN_OUTCOME_CODE(outcome);
+    dsdn_text_member_u64(t, "event", event);
+    dsdn_text_member_string(t, "code", code ? dsdn_code_name(catalogue, code) : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)));
+    dsdn_text_member_string(t, "message", event_meaning(catalogue, outcome));
+}
+
+void serve_reference(void *self, struct dsdn_request *r)
+{
+    const struct sequencer *seq = self;
+    struct dsdn_reference_use use;
+    struct dsdn_text t;
+    if (!dsdn_reference_use_of(host_state(self), r->values[0].id, r->values[1].id, &use)) {
+        dsdn_answer_error(r, 404, "NOT_FOUND",
+                          dsdn_references_remembered(host_state(self)) ? "no transaction in the log has used this reference so far"
+                                                                       : "this log does not remember references yet");
+        return;
+    }
+    dsdn_text_init(&t, 65536, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_member_string(&t, "state", use.sequence < dsdn_follow_final(seq->follow) ? "final" : "included");
+    dsdn_text_member_u64(&t, "sequence", use.sequence);
+    dsdn_text_member_u64(&t, "bundle", use.bundle);
+    dsdn_text_member_u64(&t, "rejected_events", use.rejected_cnt);
+    if (use.rejected_cnt) serve_write_rejection(seq, &t, use.first_rejected, use.outcome);
+    dsdn_text_member_hex(&t, "digest", use.digest, sizeof use.digest);
+    dsdn_text_close(&t, '}');
+    serve_json(r, 200, &t);
 }
 
 void serve_events(void *self, struct dsdn_request *r)

@@ -35,6 +35,10 @@ void serve_json(struct dsdn_request *r, unsigned status, struct dsdn_text *t);
 
 /* Handlers; self is the sequencer. */
 typedef void serve_handler(void *self, struct dsdn_request *r);
-serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_status, serve_nonce, serve_events, serve_dashboard;
+serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_status, serve_nonce, serve_reference, serve_events,
+    serve_dashboard;
+
+/* Writes the members of a transaction's first rejected event. */
+void serve_write_rejection(const struct sequencer *seq, struct dsdn_text *t, uint32_t event, dsdn_outcome outcome);
 
 #endif

@@ -233,7 +233,7 @@ enum dsdn_pool_answer pool_decode(struct dsdn_pool *pool, const struct dsdn_engi
                   "the transaction contains an event type or version that is not enabled");
         return DSDN_POOL_TYPE_DISABLED;
     }
-    return DSDN_POOL_ACCEPTED;
+    return pool_judge_reference(dsdn_engine_state(e), &p->bundles[0].bundle, error);
 }
 
 /* id: what its author signed. */
@@ -365,13 +365,15 @@ uint64_t pool_next_of(const struct dsdn_engine *e)
     return dsdn_head(dsdn_engine_state(e))->sequence + (dsdn_engine_load(e) != NULL);
 }
 
-void pool_put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next)
+void pool_put_aside(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t time_ms, uint64_t next)
 {
     for (struct pool_entry *entry; (entry = pool_entries_spent(&pool->entries));)
         if (pool_expired(entry->valid_until, time_ms)) {
             pool->expired++;
             pool_drop(pool, entry, "EXPIRED");
-        } else
+        } else if (entry->repeats && !pool_reference_is_used(s, entry))
+            pool_entries_take(&pool->entries, entry, dsdn_head(s)->sequence + 1);
+        else
             pool_entries_take(&pool->entries, entry, next);
 }
 
@@ -437,7 +439,7 @@ static int fill_by_arrival(struct dsdn_pool *pool, const struct dsdn_state *s, u
         filled->bundles++;
         filled->events += entry->events;
     }
-    pool_put_aside(pool, time_ms, dsdn_head(s)->sequence);
+    pool_put_aside(pool, s, time_ms, dsdn_head(s)->sequence);
     return rc;
 }
 

@@ -68,6 +68,7 @@ static struct dsdn_pool_end settled_end(const struct dsdn_pool *pool, const stru
                       DSDN_OUTCOME_CODE(outcome) ? dsdn_code_name(pool->options.catalogue, DSDN_OUTCOME_CODE(outcome))
                                                  : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)));
     if (entry->expired) return end_of(entry, DSDN_POOL_FAILED, "EXPIRED");
+    if (entry->repeats) return end_of(entry, DSDN_POOL_DROPPED, "REFERENCE_USED");
     return end_of(entry, DSDN_POOL_DROPPED, entry->vacated ? "REPLACED" : "NONCE_USED");
 }
 
@@ -205,7 +206,9 @@ void dsdn_pool_resumed(struct dsdn_pool *pool, const struct dsdn_engine *e, cons
     for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
         const struct dsdn_bundle *b = &batch->bundles[i].bundle;
         struct pool_entry *entry = b->kind == DSDN_BUNDLE_AUTHORITY ? NULL : pool_entries_find(&pool->entries, b->author, b->nonce);
-        if (entry && !entry->taken && nonce_used(s, entry)) pool_entries_take(&pool->entries, entry, pool_next_of(e));
+        if (!entry || entry->taken || !nonce_used(s, entry)) continue;
+        pool_entries_claim(&pool->entries, entry);
+        pool_entries_take(&pool->entries, entry, pool_next_of(e));
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "log/array.h"
 #include "log/hash.h"
+#include "log/reference.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -34,6 +35,7 @@ void pool_entries_free(struct pool_entries *p)
     DSDN_HASH_TABLE_EACH(at, &p->authors) free(at.item);
     dsdn_hash_table_free(&p->authors);
     dsdn_hash_table_free(&p->by_nonce);
+    dsdn_hash_table_free(&p->by_reference);
     free(p->picked);
     *p = (struct pool_entries){0};
 }
@@ -80,6 +82,54 @@ struct pool_author *pool_entries_author(const struct pool_entries *p, const uint
         if (dsdn_equal32(a->key, author)) return a;
     }
     return NULL;
+}
+
+/* ---- references ---- */
+
+/* The key of `by_reference`. */
+struct claim {
+    uint8_t author[32], hash[32];
+};
+
+static struct claim claim_of(const uint8_t author[32], const uint8_t hash[32])
+{
+    struct claim claim;
+    memcpy(claim.author, author, 32);
+    memcpy(claim.hash, hash, 32);
+    return claim;
+}
+
+struct pool_entry *pool_entries_claimant(const struct pool_entries *p, const uint8_t author[32], const uint8_t hash[32])
+{
+    const struct claim claim = claim_of(author, hash);
+    DSDN_HASH_TABLE_FIND(found, &p->by_reference, &claim, sizeof claim) {
+        struct pool_entry *entry = found.item;
+        if (dsdn_equal32(entry->reference, hash) && dsdn_equal32(entry->author->key, author)) return entry;
+    }
+    return NULL;
+}
+
+static void give_up_claim(struct pool_entries *p, struct pool_entry *entry)
+{
+    const struct claim claim = claim_of(entry->author->key, entry->reference);
+    dsdn_hash_table_remove(&p->by_reference, &claim, sizeof claim, (uintptr_t)entry);
+}
+
+/* The table has room for all entries with a reference. */
+static void make_claimant(struct pool_entries *p, struct pool_entry *entry)
+{
+    const struct claim claim = claim_of(entry->author->key, entry->reference);
+    dsdn_hash_table_add(&p->by_reference, &claim, sizeof claim, (uintptr_t)entry);
+}
+
+void pool_entries_claim(struct pool_entries *p, struct pool_entry *entry)
+{
+    if (!entry->reference) return;
+    struct pool_entry *other = pool_entries_claimant(p, entry->author->key, entry->reference);
+    entry->claimed_turn = p->turns;
+    if (other == entry) return;
+    if (other) give_up_claim(p, other);
+    make_claimant(p, entry);
 }
 
 /* ---- lists ---- */
@@ -230,6 +280,8 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
 {
     const uint32_t cnt = p->by_nonce.cnt;
     if (!ARRAY_ROOM(p->picked, cnt, p->picked_cap) || !dsdn_hash_table_reserve(&p->by_nonce, cnt + 1)) return no_memory(error);
+    const uint8_t *reference = dsdn_reference_find(bundle);
+    if (reference && !dsdn_hash_table_reserve(&p->by_reference, cnt + 1)) return no_memory(error);
     struct pool_entry *entry = malloc(sizeof *entry + len);
     if (!entry) return no_memory(error);
     struct pool_author *author = author_for(p, bundle->author, error);
@@ -253,6 +305,8 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
     entry->by_nonce.priority = entry->by_rank.priority = entry->by_cheapness.priority = entry->by_expiry.priority = priority;
     memcpy(entry->id, id, 32);
     memcpy(entry->bytes, bytes, len);
+    if (reference) entry->reference = entry->bytes + DSDN_BUNDLE_LEN + (reference - bundle->events);
+    if (reference && !pool_entries_claimant(p, bundle->author, reference)) make_claimant(p, entry);
     const struct use use = use_of(bundle->author, bundle->nonce);
     dsdn_hash_table_add(&p->by_nonce, &use, sizeof use, (uintptr_t)entry);
     if (!author->cnt++ || bundle->nonce > author->nonce_max) author->nonce_max = bundle->nonce;
@@ -291,6 +345,7 @@ void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry)
     struct pool_author *author = entry->author;
     const struct use use = use_of(author->key, entry->nonce);
     dsdn_hash_table_remove(&p->by_nonce, &use, sizeof use, (uintptr_t)entry);
+    if (entry->reference) give_up_claim(p, entry);
     if (!entry->taken) author_remove(p, entry);
     list_remove(entry->taken ? &p->taken : &p->waiting, entry);
     unpublish(p, entry);

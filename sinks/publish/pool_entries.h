@@ -31,12 +31,15 @@ struct pool_entry {
     uint64_t gap_ms;      /* when a fill first found a gap before its nonce; 0: never */
     uint64_t decided;     /* the follower's batch before this sequence used its nonce; 0: none is known */
     uint64_t decided_by;  /* the first bytes of that batch's hash */
+    const uint8_t *reference; /* the hash, in `bytes`; NULL: it has none */
+    uint64_t claimed_turn;    /* the last fill that has proposed it with its reference */
     uint32_t candidate;   /* its place among those that a ledger's pool has proposed */
     dsdn_outcome outcome; /* there: of its first rejected event, or DUPLICATE if another bundle used the nonce */
     bool expired;         /* a batch that is not settled yet has passed its valid_until */
     bool vacated;         /* it has given up its nonce, so pool_entries_find does not see it */
     bool published;       /* see pool_entries_publish */
     bool was_published;   /* also before a rollback */
+    bool repeats;         /* the last fill found its reference used, or claimed by another bundle */
     bool forwarded;       /* the forwarder has queued it */
     uint8_t id[32];
     uint32_t events, len;
@@ -98,6 +101,7 @@ struct pool_entries {
     struct pool_node *expiry[2]; /* by_expiry: with valid_until, without */
     struct dsdn_hash_table by_nonce; /* all entries, by author and nonce */
     struct dsdn_hash_table authors;
+    struct dsdn_hash_table by_reference; /* one entry for each author and reference: see pool_entries_claimant */
     struct pool_entry *
         *picked; /* room for all entries: picked ones from the front, spent ones from the back */
     uint32_t picked_cnt, spent_cnt, picked_cap;
@@ -114,6 +118,12 @@ struct pool_entry *pool_entries_find(const struct pool_entries *p, const uint8_t
 /* The same by id, vacated ones included. */
 struct pool_entry *pool_entries_find_id(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce, const uint8_t id[32]);
 struct pool_author *pool_entries_author(const struct pool_entries *p, const uint8_t author[32]);
+
+/* The entry that is most likely to use up this reference: the last that has claimed it, or else the first that came.  NULL if that one
+ * has left. */
+struct pool_entry *pool_entries_claimant(const struct pool_entries *p, const uint8_t author[32], const uint8_t hash[32]);
+/* The entry is proposed for a batch.  Nothing happens if it has no reference. */
+void pool_entries_claim(struct pool_entries *p, struct pool_entry *entry);
 
 /* Returns the tree `tails`.  Only eviction needs it, so it is built at the first call, and kept up to date from then on. */
 struct pool_node *pool_entries_tails(struct pool_entries *p);

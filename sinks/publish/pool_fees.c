@@ -15,6 +15,7 @@ static uint64_t spends(int event, const struct dsdn_frame *f)
     struct dsdn_ev_rent_paid rent;
     switch (event) {
     case dsdn_EVENT_fee_offered:
+    case dsdn_EVENT_reference_given:
     case dsdn_EVENT_payer_set:
     case dsdn_EVENT_funds_drawn:
     case dsdn_EVENT_object_declared:

@@ -68,7 +68,7 @@ enum verdict {
     TAKE,
     PASS,  /* the author's next bundle may be taken without it */
     HOLD,  /* it waits, and so do those behind it */
-    SPEND, /* its nonce is used, or it cannot pay */
+    SPEND, /* its nonce or its reference is used, or it cannot pay */
 };
 
 /* Earlier bundles of the author in this batch are assumed to spend all that they can, and their duties to be rejected. */
@@ -91,12 +91,21 @@ static bool behind_gap(const struct filling *f, struct pool_entry *entry)
     return f->batch->time_ms < entry->gap_ms + DSDN_POOL_GAP_MS;
 }
 
+/* It leaves no gap to wait for.  While the first one is only proposed, it stays. */
+static enum verdict pass_repetition(const struct filling *f, const struct pool_entry *entry)
+{
+    struct pool_turn *turn = &entry->author->filled;
+    if (entry->nonce == turn->nonce + 1) turn->nonce++;
+    return pool_reference_is_used(f->s, entry) ? SPEND : PASS;
+}
+
 static enum verdict judge(const struct filling *f, struct pool_entry *entry, uint64_t *fee)
 {
     const uint8_t *author = entry->author->key;
     enum dsdn_pool_answer nonce = pool_judge_nonce(f->s, author, entry->nonce);
     if (nonce == DSDN_POOL_NONCE_USED) return SPEND;
     if (pool_expired(entry->valid_until, f->batch->time_ms)) return PASS;
+    if (pool_repeats(f->pool, f->s, entry)) return pass_repetition(f, entry);
     if (f->batch->backlog && !dsdn_backlog_admits(f->s, author)) return HOLD;
     if (f->batch->backlog && !entry->terms.weight.governance) return PASS;
     if (nonce == DSDN_POOL_NONCE_FAR || pool_throttled(f->pool, f->s, entry, f->batch->time_ms) || behind_gap(f, entry)) return HOLD;
@@ -123,6 +132,7 @@ static void pick(struct filling *f, struct pool_entry *entry, uint64_t fee)
     uint64_t rows = dsdn_row_price(f->s, (uint64_t)ROWS_PER_EVENT * entry->events);
     uint64_t proofs = dsdn_capped_mul(dsdn_proof_fee(f->s), entry->proofs);
     pool_entries_pick(&f->pool->entries, entry);
+    pool_entries_claim(&f->pool->entries, entry);
     turn->events += entry->events;
     turn->spent = dsdn_capped_add(dsdn_capped_add(turn->spent, fee), dsdn_capped_add(entry->spends, dsdn_capped_add(rows, proofs)));
     if (entry->terms.weight.duties) turn->duty_gas += gas;
@@ -162,7 +172,7 @@ static void clear_spent(struct dsdn_pool *pool, const struct dsdn_state *s)
         if (pool_judge_nonce(s, entry->author->key, entry->nonce) == DSDN_POOL_NONCE_USED)
             pool_entries_take(&pool->entries, entry, dsdn_head(s)->sequence);
         else
-            pool_drop(pool, entry, "FEE_TOO_LOW");
+            pool_drop(pool, entry, entry->repeats ? "REFERENCE_USED" : "FEE_TOO_LOW");
 }
 
 int pool_fill_by_price(struct dsdn_pool *pool, const struct dsdn_state *s, const struct dsdn_pool_batch *batch,

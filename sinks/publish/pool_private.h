@@ -51,8 +51,9 @@ bool pool_may_take(const struct dsdn_pool *pool, const struct dsdn_state *s, con
 /* Decodes a bundle into pool->prepared, and checks that the state enables its events. */
 enum dsdn_pool_answer pool_decode(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t *bytes, size_t len,
                                   struct dsdn_error *error);
-/* Of the bundles that a fill has spent, expired ones go, and used ones wait for their nonce to settle. */
-void pool_put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next);
+/* Of the bundles that a fill has spent, expired ones go, and used ones wait for their nonce to settle.  A repetition waits
+ * for the batch that uses its reference. */
+void pool_put_aside(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t time_ms, uint64_t next);
 int pool_rewrite_journal(struct dsdn_pool *pool, struct dsdn_error *error);
 
 /* ---- pool_fees.c ---- */
@@ -79,6 +80,14 @@ bool pool_can_make_room(struct dsdn_pool *pool, const uint8_t author[32], const 
                         uint32_t bundles, size_t bytes);
 /* Drops them, after the bundle for which pool_can_make_room returned true has been added. */
 void pool_evict(struct dsdn_pool *pool, const uint8_t author[32], bool duty);
+
+/* ---- pool_references.c ---- */
+
+/* Refuses a reference that is misplaced, or that this state cannot remember. */
+enum dsdn_pool_answer pool_judge_reference(const struct dsdn_state *s, const struct dsdn_bundle *bundle, struct dsdn_error *error);
+bool pool_reference_is_used(const struct dsdn_state *s, const struct pool_entry *entry);
+/* For a fill, and a bundle whose nonce is good.  It sets entry->repeats. */
+bool pool_repeats(const struct dsdn_pool *pool, const struct dsdn_state *s, struct pool_entry *entry);
 
 /* ---- pool_order.c ---- */
 

@@ -234,6 +234,7 @@ static int add_candidate(struct proposal *p, struct pool_claim claim, struct dsd
     const uint64_t work = work_of(p->pool->ledger, entry, 0);
     if (!a->share.candidate_cnt++) a->turn = entry;
     a->picked += entry->len;
+    pool_entries_claim(&p->pool->entries, entry);
     entry->candidate = sh->candidate_cnt;
     candidates_of(sh)[sh->candidate_cnt++] = entry;
     p->filled->bundles++;
@@ -253,7 +254,8 @@ static int propose_next(struct proposal *p, struct pool_heap *lane, struct dsdn_
     struct pool_entry *entry = claim.entry;
     const enum dsdn_pool_answer nonce =
         pool_judge_nonce(dsdn_engine_state(p->e), entry->author->key, entry->nonce);
-    if (nonce == DSDN_POOL_NONCE_USED || pool_expired(entry->valid_until, p->time_ms)) {
+    if (nonce == DSDN_POOL_NONCE_USED || pool_expired(entry->valid_until, p->time_ms) ||
+        pool_repeats(p->pool, dsdn_engine_state(p->e), entry)) {
         pool_entries_spend(&p->pool->entries, entry);
         push(&sh->round, entry->higher, claim.served);
     } else if (nonce == DSDN_POOL_NONCE_FAR || must_wait(p, entry)) {
@@ -274,7 +276,7 @@ static int propose(struct proposal *p, bool restores, struct dsdn_error *error)
     int rc = enter_authors(p->pool, s, error);
     for (struct pool_heap *lane; !rc && (lane = next_lane(p->pool->ledger));)
         rc = propose_next(p, lane, error);
-    pool_put_aside(p->pool, p->time_ms, pool_next_of(p->e));
+    pool_put_aside(p->pool, s, p->time_ms, pool_next_of(p->e));
     return rc;
 }
 

@@ -134,6 +134,7 @@ while read -r method path envelope; do
     /faucet/*) continue ;; # this network has none
     /event/* | /receipt/* | /lease/* | /nonce/*) path=${path/'{id}'/$zero} ;;
     /chain/*) path=/chain/get_stake/$zero ;;
+    /reference/*) path=/reference/$zero/$zero ;;
     /delegator/*) path=${path/'{address}'/$zero} ;;
     /explorer/*) path=/explorer/overview ;;
     esac
@@ -143,7 +144,7 @@ while read -r method path envelope; do
     ask "${method^^}" "${path/'{hash}'/abc123}" "$body"
     if file_has '"code"' answer && jq -e '.code' answer >/dev/null 2>&1; then
         case "$code $path" in
-        "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /fallback/proof" | "409 /fallback/enter" | "400 /scheduler/config" | "400 /bundles") ;;
+        "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /reference/"* | "404 /fallback/proof" | "409 /fallback/enter" | "400 /scheduler/config" | "400 /bundles") ;;
         *) fail "$method $path: $code $(cat answer)" ;;
         esac
         [ "$path" = /bundles ] || jq -e '.message_id and .message_en' answer >/dev/null || fail "$method $path: $(cat answer)"
@@ -151,7 +152,7 @@ while read -r method path envelope; do
         jq -e '(.summary | type) == "object" and (.details | type) == "object" and (.audit.next | type) == "number"
                and (.audit.events | type) == "array"' answer >/dev/null || fail "$method $path: $code $(head -c 300 answer)"
     fi
-    case $code in 404 | 405) [[ $path == /event/* || $path == /receipt/* || $path == /lease/* || $path == /fallback/proof ]] || fail "$method $path is described and not there" ;; esac
+    case $code in 404 | 405) [[ $path == /event/* || $path == /receipt/* || $path == /lease/* || $path == /reference/* || $path == /fallback/proof ]] || fail "$method $path is described and not there" ;; esac
 done < <(jq -r '.paths | to_entries[] | .key as $path | .value | to_entries[]
                 | [.key, $path, (.value.responses | tojson | contains("schemas/Answer"))] | join(" ")' openapi)
 # Asked wrongly, with text that would like to be more than text: the answer says so, as JSON, and the text stays what it is.

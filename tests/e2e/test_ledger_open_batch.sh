@@ -52,6 +52,7 @@ link=127.0.0.1:$(free_port)
 start b --standby-listen "$link"
 start_alone --delay 3600000 --standby-address "$link"
 STANDBY_PID=${pid[b]} asks silent_standby
+asks repetition
 stop a
 stop b
 

@@ -649,9 +649,51 @@ static void there_is_no_shared_limit_while_rows_are_free(void **state)
     assert_string_equal(publish(100), "3.1");
 }
 
+/* ---- references ---- */
+
+static int begin_with_references(void **state)
+{
+    protocol = 8;
+    const int rc = begin(state);
+    protocol = 3;
+    return rc;
+}
+
+static void a_reference_needs_its_protocol(void **)
+{
+    OFFER(TYPE_DISABLED, ADA, 1, .reference = 1);
+}
+
+static void repetitions_are_not_published(void **)
+{
+    OFFER(ACCEPTED, ADA, 1, .reference = 1);
+    OFFER(ACCEPTED, ADA, 2, .reference = 1);
+    const struct fate *repetition = last;
+    OFFER(ACCEPTED, ADA, 3, .reference = 2);
+    OFFER(ACCEPTED, BERT, 1, .reference = 1);
+    assert_string_equal(publish(100), "3.1 3.3 4.1");
+    OFFER(ACCEPTED, ADA, 4, .amount = 7, .reference = 1);
+    assert_string_equal(publish(100), "");
+    assert_ended(repetition, DSDN_POOL_DROPPED, "REFERENCE_USED");
+    assert_ended(last, DSDN_POOL_DROPPED, "REFERENCE_USED");
+    OFFER(ACCEPTED, ADA, 4); /* its nonce is free */
+    assert_string_equal(publish(100), "3.4");
+}
+
+static void a_repetition_stands_in_for_a_first_one_that_expires(void **)
+{
+    OFFER(ACCEPTED, ADA, 1, .until = now_ms + 1, .reference = 1);
+    OFFER(ACCEPTED, ADA, 2, .reference = 1);
+    now_ms += 2;
+    (void)publish(100);
+    now_ms += DSDN_POOL_GAP_MS;
+    assert_string_equal(publish(100), "3.2");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
+#define WITH_REFERENCES(f) cmocka_unit_test_setup_teardown(f, begin_with_references, end)
     const struct CMUnitTest tests[] = {CASE(by_price_then_arrival),
                                        CASE(duties_get_a_quarter),
                                        CASE(batch_gas),
@@ -690,6 +732,9 @@ int main(void)
                                        CASE(repricing_counts_a_duty_once_and_leaves_taken_bundles_alone),
                                        CASE(the_first_bundle_must_fit_the_protocol_limit),
                                        CASE(a_batch_that_is_not_half_full_looks_past_64_misses),
+                                       CASE(a_reference_needs_its_protocol),
+                                       WITH_REFERENCES(repetitions_are_not_published),
+                                       WITH_REFERENCES(a_repetition_stands_in_for_a_first_one_that_expires),
                                        CASE(there_is_no_shared_limit_while_rows_are_free)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

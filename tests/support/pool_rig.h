@@ -5,6 +5,7 @@
 
 #include "tests/support/publish_util.h"
 
+#include "log/reference.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/queries.h"
 #include "roles/reducers.h"
@@ -48,6 +49,7 @@ struct item {
     uint64_t nonce, price, until; /* price 0: no offer */
     uint64_t amount, limit;       /* 0: one unit, and enough gas */
     bool duty, governs;           /* a heartbeat or a ParamChanged instead of a transfer */
+    uint8_t reference;      /* the first byte of its hash; 0: it has none */
 };
 
 static struct fate {
@@ -65,6 +67,7 @@ static struct dsdn_pool_options options;
 static struct path dir, file;
 static uint64_t now_ms;
 static bool has_primary;
+static uint8_t protocol = 3;
 static char order[256]; /* of the latest batch: "author.nonce ..." */
 
 static inline const uint8_t *key(uint32_t author)
@@ -110,7 +113,7 @@ static inline void open_log(struct log *l)
 {
     log_open(l, &(struct log_options){.catalogue = &dsdn_catalogue,
                                       .primary = has_primary,
-                                      .version = 3,
+                                      .version = protocol,
                                       .parameters = {{"gas_price_min", PRICE}, {"row_fee", 0}}});
     room_for(l, dsdn_TABLE_supply, 1);
     room_for(l, dsdn_TABLE_account, AUTHORS);
@@ -176,6 +179,7 @@ static inline void put_item(struct log *l, struct item item)
         log_event(
             l, dsdn_EVENT_transfer, 1,
             &(struct dsdn_ev_transfer){.to = key(AUTHORS - 1), .amount = {0, item.amount ? item.amount : 1}});
+    if (item.reference) must(dsdn_reference_append(l->builder, (uint8_t[32]){item.reference}, test_error()));
     log_end(l);
 }
 

@@ -108,6 +108,22 @@ def both_lines() -> None:
     assert states(lines) == ["preconfirmed", "final"] and lines[0]["waits"], lines
 
 
+def repetition() -> None:
+    """While the batch is open, it gets the promise for the first one, whatever its nonce.  Other events get none."""
+    payer = Key.generate()
+
+    def paid(nonce: int, add: int = 1, valid_until: int = 0) -> bytes:
+        event = {"type": "Written", "payload": {"topic": "once", "number": 0, "add": add}}
+        return ledger.sign(payer, event, nonce=nonce, valid_until=valid_until, reference="order 1").bytes
+
+    lines = [*submit(paid(1) + paid(2)), *submit(paid(3)), *submit(paid(1, valid_until=1))]
+    assert len(lines) == 4 and "repeated" not in lines[0], lines
+    for line in lines[1:]:
+        assert line | {"id": lines[0]["id"]} == lines[0] | {"repeated": True, "original": paid(1).hex()}, line
+    assert states(list(submit(paid(4, add=2), "wait=preconfirmed&timeout=1"))) == ["pending"]
+    assert get("/row/note?key=once/0&state=preconfirmed")["row"]["count"] == "1"
+
+
 def large_table() -> None:
     events = [{"type": "Written", "payload": {"topic": "many", "number": number, "add": 1}} for number in range(8192)]
     assert states(list(submit(ledger.sign(key, events, nonce=7, atomic=False).bytes, "wait=included"))) == ["final"]
@@ -132,4 +148,6 @@ def silent_standby() -> None:
     assert answer["preconfirmed"] is not None, answer
 
 
-{part.__name__: part for part in (without_the_option, first, again, kept, both_lines, large_table, silent_standby)}[sys.argv[1]]()
+{part.__name__: part for part in (without_the_option, first, again, kept, both_lines, repetition, large_table, silent_standby)}[
+    sys.argv[1]
+]()

@@ -200,12 +200,49 @@ def shared_key():
     assert firsts == [535 + i % 4 * 16384 for i in range(5)], firsts  # no higher one could ever run
 
 
+def references():
+    def same(line, first):
+        return line | {"id": first["id"]} == first | {"repeated": True}
+
+    with no_blocks():
+        both = Response(signed(1, "once", reference="x") + signed(2, "once", reference="x") + signed(3, "other", reference="x") + signed(4))
+        dead = Response(signed(1, "once", reference="x", valid_until=1))
+        assert dead.head["lines"] == 0, "it has expired, but its original is on its way"
+    lines = {line["id"]: line for line in both}
+    first, second, other, plain = (
+        lines[line["id"]]
+        for line in Response(
+            signed(1, "once", reference="x") + signed(2, "once", reference="x") + signed(3, "other", reference="x") + signed(4)
+        )
+    )
+    says([first, second, other, plain], "final", "final", "refused REFERENCE_USED", "final")
+    assert "repeated" not in first and same(second, first) and same(next(dead), first), (first, second)
+    assert (plain["sequence"], plain["bundle"]) == (first["sequence"], first["bundle"] + 1), "a repetition was published"
+
+    erased = {"type": "Erased", "payload": {"topic": "absent", "number": 0}}
+    rejected = next(Response(ledger.sign(key, erased, nonce=5, reference="y").bytes))
+    body = signed(4, "once", reference="x") + signed(99999, "once", reference="x") + signed(6, "once", reference="x", valid_until=1)
+    body += ledger.sign(key, erased, nonce=7, reference="y").bytes + signed(8, "other", reference="y") + signed(9)
+    lines = list(Response(body))
+    says(lines, "final", "final", "final", "final NO_NOTE", "refused REFERENCE_USED", "final")
+    assert all(same(line, first) for line in lines[:3]) and same(lines[3], rejected), lines
+    assert (count("once"), count("other"), lines[5]["bundle"]) == (1, 0, 0)
+
+    row = json.load(request(f"/reference/{key.public_key}/{signed(1, reference='y')[-32:].hex()}"))
+    assert len(row.pop("digest")) == 32 and row.items() <= rejected.items() and row["code"] == "NO_NOTE", row
+    assert request(f"/reference/{key.public_key}/{'0' * 64}").status == 404
+    stored, expected = json.loads(answered.read_text())
+    answered.write_text(json.dumps([stored + body.hex(), expected + list(Response(body))]))
+
+
 def first():
     global key
     answers()
     key = Key.generate()
     overlapping()
     shared_key()
+    key = Key.generate()
+    references()
     unknown_names()
 
 
@@ -216,7 +253,8 @@ def again():
     assert sorted(lines, key=str) == sorted(expected, key=str), lines
     for line in lines:
         found = request("/transaction/" + line["id"])
-        assert found.status == 404 if line["state"] == "never" else json.load(found)["sequence"] == line["sequence"]
+        has_not_run = line["state"] in ("never", "refused") or "repeated" in line
+        assert found.status == 404 if has_not_run else json.load(found)["sequence"] == line["sequence"]
 
 
 def standby():
@@ -254,6 +292,10 @@ def quorum():
 
     says(Response(signed(3)), "included")  # the author's newer transactions do not hide the final state
     says(Response(loser, "timeout=0"), "never NONCE_USED")
+
+    says(Response(signed(4, reference="x")), "included")
+    says(Response(signed(1, reference="x")), "included")
+    says(Response(signed(1, reference="x") + signed(1, "other", reference="x"), "timeout=0&wait=final"), "pending", "pending")
 
 
 {"first": first, "again": again, "standby": standby, "grow": grow, "quorum": quorum}[sys.argv[1]]()

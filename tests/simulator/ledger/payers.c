@@ -1,9 +1,11 @@
 #include "tests/simulator/ledger/payers.h"
 
+#include "log/hash.h"
 #include "log/transaction.h"
 #include "net/http.h"
 
 #include <jansson.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,6 +13,14 @@ enum answer { ANSWER_NONE, ANSWER_PROMISED, ANSWER_RAN, ANSWER_NEVER };
 enum { REQUEST_MS = 15000, RETRY_MS = 500, SHORT_LIFE_MS = 20000, LONG_LIFE_MS = 1200000 };
 
 struct payers payers;
+
+static struct dsdn_bundle bundle_of(const uint8_t *bytes, size_t len)
+{
+    struct dsdn_bundle bundle;
+    const uint8_t *at = bytes;
+    SIM_CHECK(!dsdn_bundle_next(bytes, &at, bytes + len, &bundle, nullptr), "a payment is malformed");
+    return bundle;
+}
 
 /* Some transactions expire within a fault, so that "never" is an everyday answer. */
 static void sign(struct payment *p)
@@ -20,26 +30,45 @@ static void sign(struct payment *p)
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_view signed_bytes = {};
-    struct dsdn_bundle bundle;
     uint8_t payload[4];
     SIM_CHECK(builder, "out of memory");
     dsdn_store32(payload, (uint32_t)(p - payers.payments));
     int rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, key->public_key, ++p->payer->nonce,
                                       valid_until, &error);
     if (!rc) rc = dsdn_batch_builder_event(builder, PAID_TYPE, 1, payload, sizeof payload, &error);
+    if (p->has_reference) dsdn_sha256(payload, sizeof payload, p->id);
+    if (!rc && p->has_reference) rc = dsdn_reference_append(builder, p->id, &error);
     if (!rc) rc = dsdn_transaction_sign(builder, network.genesis, key, &signed_bytes, &error);
     SIM_CHECK(!rc && signed_bytes.len <= sizeof p->bytes, "cannot sign a payment: %s", error.message);
     p->len = signed_bytes.len;
     memcpy(p->bytes, signed_bytes.bytes, p->len);
     dsdn_batch_builder_free(builder);
-    const uint8_t *at = p->bytes;
-    SIM_CHECK(!dsdn_bundle_next(p->bytes, &at, p->bytes + p->len, &bundle, nullptr),
-              "a payment is malformed");
-    dsdn_bundle_message(network.genesis, &bundle, p->id);
+    const struct dsdn_bundle bundle = bundle_of(p->bytes, p->len);
+    if (!p->has_reference) dsdn_bundle_message(network.genesis, &bundle, p->id);
 }
 
-static void keep_promise(const struct payment *p, const json_t *statement)
+/* The transaction that a line of the state "preconfirmed" is about. */
+static void find_promised(const struct payment *p, const json_t *line, uint8_t id[32])
 {
+    const json_t *original = json_object_get(line, "original");
+    const struct dsdn_bundle own = bundle_of(p->bytes, p->len);
+    uint8_t bytes[sizeof p->bytes];
+    size_t len = 0;
+    SIM_CHECK(!original || !sodium_hex2bin(bytes, sizeof bytes, json_string_value(original),
+                                           json_string_length(original), nullptr, &len, nullptr),
+              "an original is malformed");
+    const struct dsdn_bundle promised = original ? bundle_of(bytes, len) : own;
+    SIM_CHECK(!original || (p->has_reference && len == p->len && dsdn_equal32(promised.author, own.author) &&
+                            memcmp(promised.events, own.events, own.events_len) == 0),
+              "an original is another payment");
+    dsdn_bundle_message(network.genesis, &promised, id);
+}
+
+static void keep_promise(const struct payment *p, const json_t *line)
+{
+    const json_t *statement = json_object_get(line, "preconfirmation");
+    uint8_t id[32];
+    find_promised(p, line, id);
     char text[4096];
     struct dsdn_preconfirmation read;
     struct dsdn_buffer outcomes = {};
@@ -47,7 +76,7 @@ static void keep_promise(const struct payment *p, const json_t *statement)
     SIM_CHECK(len <= sizeof text && !dsdn_preconfirmation_read(text, len, &read, &outcomes, nullptr),
               "a preconfirmation is malformed");
     SIM_CHECK(dsdn_preconfirmation_is_signed(&read, nullptr), "a preconfirmation is not signed");
-    SIM_CHECK(dsdn_equal32(read.entry.transaction, p->id) && read.entry.outcomes[0] == DSDN_OUTCOME_OK,
+    SIM_CHECK(dsdn_equal32(read.entry.transaction, id) && read.entry.outcomes[0] == DSDN_OUTCOME_OK,
               "a preconfirmation promises something else");
     SIM_CHECK(payers.promise_cnt < PROMISES_MAX, "too many preconfirmations");
     struct promise *promise = &payers.promises[payers.promise_cnt++];
@@ -65,9 +94,12 @@ static enum answer read_line(struct payment *p, const json_t *line)
 {
     const char *state = json_string_value(json_object_get(line, "state"));
     if (!state) return ANSWER_NONE;
+    const char *code = json_string_value(json_object_get(line, "code"));
+    SIM_CHECK(!code || strcmp(code, "REFERENCE_USED") != 0, "a repetition was taken for another payment");
+    SIM_CHECK(!p->sequence || strcmp(state, "never") != 0, "a payment that was made is told \"never\"");
     if (strcmp(state, "never") == 0) return ANSWER_NEVER;
     if (strcmp(state, "preconfirmed") == 0) {
-        keep_promise(p, json_object_get(line, "preconfirmation"));
+        keep_promise(p, line);
         return ANSWER_PROMISED;
     }
     if (strcmp(state, "included") != 0 && strcmp(state, "final") != 0) return ANSWER_NONE;
@@ -119,6 +151,7 @@ static void submit(struct dsdn_http *http, struct payment *p, const char *wait)
         } else {
             p->payer->host = (p->payer->host + 1) % network.daemon_cnt;
             sim_run(RETRY_MS);
+            if (p->has_reference && sim_chance(10)) sign(p);
         }
     }
 }
@@ -132,12 +165,19 @@ static int pay(void *self, struct dsdn_error *error)
         SIM_CHECK(payers.payment_cnt < PAYMENTS_MAX, "too many payments");
         struct payment *p = &payers.payments[payers.payment_cnt++];
         p->payer = self;
+        p->has_reference = payers.payment_cnt % 2;
         sign(p);
         submit(http, p, "preconfirmed");
         sim_run(sim_random(8 * SECOND));
+        if (!p->has_reference || sim_chance(50)) continue;
+        sign(p);
+        submit(http, p, "preconfirmed");
     }
-    for (struct payment *p = payers.payments; p < payers.payments + payers.payment_cnt; p++)
-        if (p->payer == self) submit(http, p, "final");
+    for (struct payment *p = payers.payments; p < payers.payments + payers.payment_cnt; p++) {
+        if (p->payer != self) continue;
+        if (p->has_reference && sim_chance(50)) sign(p);
+        submit(http, p, "final");
+    }
     dsdn_http_free(http);
     return DSDN_OK;
 }

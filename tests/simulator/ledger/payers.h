@@ -1,11 +1,13 @@
 /* payers.h: clients of the ledger of payments.h, which follow docs/reference/ledger-api.md.
  *
  * A payer makes one payment after another.  It submits the same bytes to each host in turn until it has a
- * preconfirmation or an outcome, and signs again only after "never". */
+ * preconfirmation or an outcome, and signs again only after "never".  Every other payment has a reference,
+ * and is also signed again at random: after a failure, after a preconfirmation, and at the end. */
 #ifndef DSDN_TESTS_SIMULATOR_LEDGER_PAYERS_H
 #define DSDN_TESTS_SIMULATOR_LEDGER_PAYERS_H
 
 #include "log/preconfirmation.h"
+#include "log/reference.h"
 #include "tests/simulator/ledger/payments.h"
 #include "tests/simulator/platform/network.h"
 
@@ -13,9 +15,10 @@ enum { PAYERS = 3, PAYMENTS_MAX = 2048, PROMISES_MAX = 2 * PAYMENTS_MAX };
 
 struct payment {
     struct payer *payer;
-    uint8_t bytes[DSDN_BUNDLE_LEN + 16]; /* its newest transaction */
+    uint8_t bytes[DSDN_BUNDLE_LEN + 16 + DSDN_REFERENCE_FRAME_LEN]; /* its newest transaction */
     size_t len;
-    uint8_t id[32];
+    uint8_t id[32]; /* of that transaction, or the reference, which all of them have */
+    bool has_reference;
     /* Where that ran, once the payer has settled. */
     uint64_t sequence, bundle, height;
 };
