@@ -6,6 +6,7 @@
 #include "roles/delegation/queries.h"
 #include "roles/duty/queries.h"
 #include "roles/governance/queries.h"
+#include "roles/protocol.h"
 #include "statemachine/clock.h"
 
 #include <inttypes.h>
@@ -192,7 +193,8 @@ void margins_advise(const struct report *r, const struct dsdn_margins *m, const 
             advise(
                 &a,
                 "This protocol replaces a lost member only after hours, and a founder never. Once all programs are up to date, upgrade",
-                "dsdn-validator %s upgrade 7.0.0 --delay 7d", a.verb);
+                "dsdn-validator %s upgrade %u.0.0 --delay 7d", a.verb,
+                (unsigned)(DSDN_PROTOCOL_NEWEST >> 32));
         if (mode != DSDN_MODE_FULL) advise_founders(&a);
     }
     dsdn_text_close(r->json, ']');

@@ -397,7 +397,7 @@ static const struct command_line lines[] = {
     {"ENABLE_FALLBACK=1 FALLBACK_DA_TYPE=quorum serve --mock-da --fallback f", 0, ".api.fallback=0"},
     {INIT " --token-file t", 0,
      "output=o da=http://d token=t key=k committee=- "
-     "quorum=67|{\"genesis\":\"0{64}\",\"da_start\":7}|remark|.network.protocol=30064771072"},
+     "quorum=67|{\"genesis\":\"0{64}\",\"da_start\":7}|remark|.network.protocol=34359738368"},
     {INIT " --committee m", 1, "--key has no"},
     {"init --network n --chain-id c -o o" DA " -q --draft --committee m --stake 2 --protocol 1.0.0", 0,
      "committee=m|{\"draft\"|!remark|caution|.network.stake=200000000|.network.protocol=4294967296"},

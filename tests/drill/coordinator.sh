@@ -115,7 +115,7 @@ event_deploying_a_release() {
     must laptop "dsdn pay $(at $co 'dsdn key /etc/dsdn/key') 10 --yes"
     destroy node1 # through which the laptop, with its old ticket, has reached the new coordinator
     celestia Info ''
-    must $co "dsdn init --join $ticket; dsdn-validator decide upgrade 7.1.0 --height $(($(number head out) + 500)) --key /etc/dsdn/key --yes" DSDN_UNSAFE=1
+    must $co "dsdn init --join $ticket; dsdn-validator decide upgrade $(newest_major).1.0 --height $(($(number head out) + 500)) --key /etc/dsdn/key --yes" DSDN_UNSAFE=1
     configure $co coordinator 'DSDN_OPTIONS=--idle 2000'
     celestia Produce 500
     await at $co 'journalctl -u dsdn-coordinator -n 30 | grep -q UPGRADE_REQUIRED' || fail "the coordinator does not ask for a release"

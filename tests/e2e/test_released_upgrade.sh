@@ -1,5 +1,5 @@
 #!/bin/bash
-# A network that the programs of protocol 2.0.0 wrote serves its files, takes rent and refuses an upload.  It then moves to 7.0.0:
+# A network that the programs of protocol 2.0.0 wrote serves its files, takes rent and refuses an upload.  It then moves to the newest:
 # no balance or stake changes, every file can be read, and new files can be stored.
 #  tests/released/network-2.0.0.tar.gz has its devnet, coordinator, three nodes and a user, with test keys.
 # It also runs the commands of "Install a new release" in docs/guide/upgrade.md.
@@ -30,7 +30,7 @@ launch() { # NAME COMMAND...
 }
 ready() { stored curl -sf -m "$patience" -o answer "$1/ready"; }
 table() { dsdn-replay query coordinator/log --genesis genesis.json --require authorised --table "$1" --format json --quiet; }
-upgraded() { table head 2>err | grep -q '"version": *"\?30064771072'; }
+upgraded() { table head 2>err | grep -q '"version": *"\?'$(($(newest_major) << 32)); }
 
 cp -r coordinator/log copy
 commands=$(block guide/upgrade "Install a new release" bash)
@@ -85,7 +85,7 @@ stop_all_but_devnet
 { table account && table stake; } >before 2>err || fail "the stored log: $(cat err)"
 [ "$(grep -c '"balance"\|"amount"' before)" -ge 5 ] || fail "too few accounts and stakes: $(cat before)"
 start_coordinator --upgrade
-await upgraded || { fail "7.0.0 is not activated: $(tail -3 coordinator.err)"; exit 1; }
+await upgraded || { fail "the newest protocol is not activated: $(tail -3 coordinator.err)"; exit 1; }
 { table account && table stake; } >after 2>err
 diff before after || fail "the upgrade changed balances or stakes"
 start_nodes

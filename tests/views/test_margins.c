@@ -275,7 +275,7 @@ static void an_older_network_is_told_what_to_run(void **unused)
     mentions("100000 tokens (0.025% of the supply) could stop the committee");
     mentions("dsdn delegate #D 9945000\n");
     mentions("dsdn-validator decide parameter max_validators 4\n");
-    mentions("dsdn-validator decide upgrade 7.0.0 --delay 7d\n");
+    mentions("dsdn-validator decide upgrade 8.0.0 --delay 7d\n");
     mentions("#A founder1.key\n");
     writes("{'margins':{'cheap':true,'sign_root':'44000000000001'}}");
 
