@@ -86,6 +86,7 @@ static bool find_closed(struct ledger *l, uint64_t sequence, const uint8_t paren
            dsdn_equal32(batch->header.publisher, dsdn_head(host_state(&l->seq.host))->authority);
 }
 
+/* The probe is the first blob, because the submitter takes that for the sign of a fee that was paid twice. */
 struct rescued {
     struct dsdn_buffer joined[DSDN_PUBLISHER_FLIGHT];
     struct dsdn_view blobs[DSDN_PUBLISHER_FLIGHT + 1];
@@ -107,7 +108,7 @@ static int gather(struct ledger *l, struct dsdn_journal_batch next, struct rescu
         if (dsdn_batch_decode(joined->bytes, joined->len, &batch, nullptr) ||
             dsdn_genuine_batch(&batch, nullptr))
             break;
-        s->blobs[s->batch_cnt++] = (struct dsdn_view){batch.bytes, batch.len};
+        s->blobs[++s->batch_cnt] = (struct dsdn_view){batch.bytes, batch.len};
     } while (s->batch_cnt < DSDN_PUBLISHER_FLIGHT &&
              find_closed(l, first.sequence + s->batch_cnt, batch.hash, &next) &&
              next.header.origin.height == first.origin.height);
@@ -121,7 +122,7 @@ static void note_posted(struct ledger *l, const struct dsdn_journal_batch *first
     r->last = (typeof(r->last)){.is_open = true, .was_repeated = r->next.has_failed};
     if (!batch_cnt) return;
     memcpy(r->last.hash, r->next.hash, 32);
-    memcpy(r->last.commitment, dsdn_submitter_state(l->seq.submitter)->commitments[0], 32);
+    memcpy(r->last.commitment, dsdn_submitter_state(l->seq.submitter)->commitments[1], 32);
     if (is_overdue) r->last.end = first->header.sequence + batch_cnt;
     if (r->last.was_repeated) return;
     dsdn_line(l->seq.lines, DSDN_WARN, "standby",
@@ -141,7 +142,7 @@ static int post(struct ledger *l, const struct dsdn_journal_batch *first, bool i
     if (first && !s.batch_cnt) {
         l->rescue.next.has_landed = true; /* the log would refuse it */
     } else if (!rc) {
-        s.blobs[s.batch_cnt] = (struct dsdn_view){probe, sizeof probe};
+        s.blobs[0] = (struct dsdn_view){probe, sizeof probe};
         rc = dsdn_submitter_post(l->seq.submitter, s.blobs, s.batch_cnt + 1, error);
         if (!rc) note_posted(l, first, s.batch_cnt, is_overdue);
     }
