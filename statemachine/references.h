@@ -24,6 +24,9 @@ enum dsdn_reference_code {
 
 bool dsdn_references_remembered(const struct dsdn_state *s);
 
+/* For the engine: makes a ledger remember references.  The table has room for one row. */
+void dsdn_references_adopt(struct dsdn_state *s);
+
 /* The transaction that has used up a reference. */
 struct dsdn_reference_use {
     uint64_t sequence;

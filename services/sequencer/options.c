@@ -26,8 +26,9 @@ int options_check_for_network(const struct coordinator_options *o, struct dsdn_e
             error, DSDN_E_USAGE,
             "--standby and --take-over are for a ledger; a storage network has `dsdn-coordinator rotate-key`");
     if (o->adopt_references)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--adopt-references is for a ledger; a storage network gets references with protocol 8.0.0");
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--adopt-references is for a ledger; a storage network gets references with protocol 8.0.0");
     if (o->standby_address || o->standby_listen || o->take_over_after_s)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--standby-address, --standby-listen and --take-over-after are for a ledger");

@@ -2,7 +2,7 @@
 #include "statemachine/engine/engine_internal.h"
 
 #include "log/genesis.h"
-#include "statemachine/engine/reference.h"
+#include "statemachine/references.h"
 
 static void put_quorum(struct dsdn_state *s, uint32_t set, const struct dsdn_list *members)
 {

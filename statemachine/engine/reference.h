@@ -25,7 +25,4 @@ dsdn_outcome dsdn_reference_accept(struct dsdn_state *s, const struct dsdn_bundl
 void dsdn_reference_conclude(struct dsdn_state *s, const struct dsdn_bundle *bundle,
                              const dsdn_outcome *outcomes, uint32_t row);
 
-/* Makes a ledger remember references.  The table has room for one row. */
-void dsdn_references_adopt(struct dsdn_state *s);
-
 #endif

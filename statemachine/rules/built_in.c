@@ -1,7 +1,7 @@
 /* built_in.c: the events, tables and reducers that every ledger has, native or WebAssembly. */
 #include "statemachine/rules.h"
 
-#include "statemachine/engine/reference.h"
+#include "statemachine/references.h"
 
 #define DSDN_EVENTS_DEFINE
 #define DSDN_TABLES_DEFINE

@@ -1,8 +1,9 @@
-/* References in the engine: adoption by a ledger, atomic transactions, checkpoints, and
+/* References in the engine: adoption by a ledger, atomic transactions, checkpoints, batches in parts, and
  * forced inclusion.  The story v8-references has the network's fees. */
 #include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/direct.h"
+#include "statemachine/engine/pause.h"
 #include "statemachine/references.h"
 #include "statemachine/rules.h"
 #include "tests/support/engine_util.h"
@@ -141,6 +142,41 @@ static void test_an_undone_transaction_uses_up_its_reference(void **)
     assert_memory_equal(roots[0].state, roots[1].state, 32);
 }
 
+static void prepare_nonces(struct log *l, uint64_t first, uint64_t end)
+{
+    log_begin(l);
+    for (uint64_t nonce = first; nonce < end; nonce++) SEND(l, nonce, nonce < 3 ? HARMLESS : REFERENCE);
+    log_prepare(l);
+}
+
+/* A sequencer that preconfirms runs each transaction as a part of its own. */
+static void test_a_place_counts_the_earlier_parts_of_its_batch(void **)
+{
+    struct dsdn_roots roots[2];
+    struct log whole, parts;
+    open_ledger(&whole, DSDN_GENESIS_REFERENCES);
+    prepare_nonces(&whole, 1, 5);
+    log_must(&whole, dsdn_engine_apply(whole.engine, &whole.prepared, &whole.error));
+
+    open_ledger(&parts, DSDN_GENESIS_REFERENCES);
+    prepare_nonces(&parts, 0, 0);
+    log_must(&parts, dsdn_engine_open(parts.engine, &parts.prepared, &parts.error));
+    for (uint64_t nonce = 1; nonce < 5; nonce++) {
+        prepare_nonces(&parts, nonce, nonce + 1);
+        log_must(&parts, dsdn_engine_continue(parts.engine, &parts.prepared, &parts.error));
+        assert_bundle(&parts, 0, nonce < 4 ? DSDN_OUTCOME_OK : repeated);
+    }
+    assert_int_equal(use_of(&parts).bundle, 2);
+    prepare_nonces(&parts, 1, 5);
+    log_must(&parts, dsdn_engine_close(parts.engine, &parts.prepared, &parts.error));
+
+    log_must(&whole, dsdn_engine_root(whole.engine, 1, &roots[0], &whole.error));
+    log_must(&parts, dsdn_engine_root(parts.engine, 1, &roots[1], &parts.error));
+    assert_memory_equal(roots[0].state, roots[1].state, 32);
+    log_close(&whole);
+    log_close(&parts);
+}
+
 /* Posts the transaction of the open batch to the DA layer instead. */
 static void post(struct log *l, struct dsdn_direct_queue *queue, uint64_t nonce)
 {
@@ -214,6 +250,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_old_ledger_adopts_them),
         cmocka_unit_test(test_an_undone_transaction_uses_up_its_reference),
+        cmocka_unit_test(test_a_place_counts_the_earlier_parts_of_its_batch),
         cmocka_unit_test(test_a_ledger_forces_no_repetition),
         cmocka_unit_test(test_a_network_forces_no_repetition),
     };
