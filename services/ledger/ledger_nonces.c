@@ -9,14 +9,13 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { KEY, COUNT, ABOVE }; /* parameters of the route */
+enum { KEY, COUNT, ABOVE, PROOF }; /* parameters of the route */
 enum { WORKER_LEN = 16, PROOF_AT_UNTIL = WORKER_LEN, PROOF_AT_SIGNATURE = PROOF_AT_UNTIL + 8 };
-enum { COUNT_MAX = 16384, PROOF_MS_MAX = 3600000 };
+enum { PROOF_LEN = PROOF_AT_SIGNATURE + DSDN_SIGNATURE_LEN, COUNT_MAX = 16384, PROOF_MS_MAX = 3600000 };
 enum { SETS = 512, WAYS = 8 };
 enum { AT_WORK_MS = 15000 };         /* clients count by themselves for at most 10 s after an answer */
 enum { SLICES = 4, SLICE_MS = 500 }; /* a nonce is awaited for so many slices of time */
 static constexpr uint64_t ABOVE_MAX = UINT64_MAX / 2;
-static_assert(PROOF_AT_SIGNATURE + DSDN_SIGNATURE_LEN == LEDGER_NONCE_PROOF_LEN);
 
 enum rank { RANK_FREE, RANK_IDLE, RANK_NEW, RANK_KNOWN, RANK_PRIORITY };
 
@@ -157,9 +156,9 @@ void ledger_nonces_spare(struct ledger *l, const uint8_t key[32], uint64_t nonce
 
 /* ---- the request ---- */
 
-static void grant(struct ledger *l, struct dsdn_request *r, uint64_t cnt)
+static void grant(struct ledger *l, struct dsdn_request *r, const uint8_t worker[WORKER_LEN], uint64_t cnt)
 {
-    const uint8_t *key = r->values[KEY].id, *worker = r->body;
+    const uint8_t *key = r->values[KEY].id;
     const uint64_t now_ms = clock_ticks(), used = dsdn_nonces_of(host_state(&l->seq.host), key).highest;
     const uint64_t highest = larger(used, ledger_pending_nonce(l, key));
     const enum rank rank = dsdn_pool_has_priority(l->seq.pool, key) ? RANK_PRIORITY
@@ -205,23 +204,42 @@ static bool is_current(const struct ledger *l, uint64_t until_ms)
     return until_ms >= now_ms && until_ms - now_ms <= PROOF_MS_MAX;
 }
 
-void ledger_serve_nonces(void *self, struct dsdn_request *r)
+static bool read_proof(const char *text, uint8_t proof[PROOF_LEN])
 {
-    struct ledger *l = self;
+    size_t len = 0;
+    return !sodium_hex2bin(proof, PROOF_LEN, text, strlen(text), nullptr, &len, nullptr) && len == PROOF_LEN;
+}
+
+static void serve_with_proof(struct ledger *l, struct dsdn_request *r)
+{
     const enum dsdn_publisher_state state = serve_publisher_state(&l->seq);
     const uint64_t cnt = r->values[COUNT].given ? r->values[COUNT].number : 1;
+    uint8_t proof[PROOF_LEN];
     if (!cnt || cnt > COUNT_MAX)
         dsdn_answer_error(r, 400, "PARAMETER", "count must be 1 to 16384");
     else if (r->values[ABOVE].number > ABOVE_MAX)
         dsdn_answer_error(r, 400, "PARAMETER", "above must be below 2^63");
-    else if (r->body_len != LEDGER_NONCE_PROOF_LEN)
-        dsdn_answer_error(r, 400, "MALFORMED", "the body must be 88 bytes: a worker, a time and a signature");
+    else if (!read_proof(r->values[PROOF].text, proof))
+        dsdn_answer_error(r, 400, "PARAMETER",
+                          "proof must be 176 hex digits: a worker, a time and a signature");
+    else if (!l->seq.host.has_state)
+        dsdn_answer_error(r, 503, "CATCHING_UP", "the server is still reading the log");
     else if (!serve_takes_bundles(&l->seq))
         dsdn_answer_error(r, 503, dsdn_publisher_state_name(state), dsdn_publisher_state_text(state));
-    else if (!is_current(l, dsdn_load64(r->body + PROOF_AT_UNTIL)))
-        dsdn_answer_error(r, 400, "EXPIRED", "the body's time must be within the hour after now_ms");
-    else if (!is_signed(l, r->values[KEY].id, r->body))
-        dsdn_answer_error(r, 403, "BAD_SIGNATURE", "the body is not signed by this key for this ledger");
+    else if (!is_current(l, dsdn_load64(proof + PROOF_AT_UNTIL)))
+        dsdn_answer_error(r, 400, "EXPIRED", "the proof's time must be within the hour after now_ms");
+    else if (!is_signed(l, r->values[KEY].id, proof))
+        dsdn_answer_error(r, 403, "BAD_SIGNATURE", "the proof is not signed by this key for this ledger");
     else
-        grant(l, r, cnt);
+        grant(l, r, proof, cnt);
+}
+
+void ledger_serve_nonces(void *self, struct dsdn_request *r)
+{
+    if (r->values[PROOF].given)
+        serve_with_proof(self, r);
+    else if (r->values[COUNT].given || r->values[ABOVE].given)
+        dsdn_answer_error(r, 400, "PARAMETER", "count and above need a proof");
+    else
+        serve_nonce(self, r);
 }

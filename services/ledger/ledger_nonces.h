@@ -1,4 +1,4 @@
-/* ledger_nonces.h: POST /nonce/KEY, which hands out nonces to the workers that share a key
+/* ledger_nonces.h: GET /nonce/KEY, which with a proof hands out nonces to the workers that share a key
  * (docs/reference/ledger-api.md).
  *
  * None of this affects safety: a nonce that two workers get costs one of them a second signature.  So the
@@ -16,8 +16,6 @@
 
 #include "net/server.h"
 #include "statemachine/engine.h"
-
-enum { LEDGER_NONCE_PROOF_LEN = 88 };
 
 struct ledger;
 struct nonce_counters;

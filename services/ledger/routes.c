@@ -88,14 +88,14 @@ static const struct page ledger_pages[] = {
      "Submits signed transactions, and waits for the outcome of each or for the proof that it has none; one JSON object a line",
      PAGE_OF("application/x-ndjson"),
      .inputs = transactions_inputs},
-    {{.method = "POST",
-      .path = "/nonce/{id}",
-      .answer = ledger_serve_nonces,
-      .body_max = LEDGER_NONCE_PROOF_LEN,
-      .params = {{"id", DSDN_PARAM_ID}, {"count", DSDN_PARAM_U64}, {"above", DSDN_PARAM_U64}}},
-     "postLedgerNonces",
-     "Hands out nonces to one of the workers that hold a key",
-     PAGE_JSON("{first:integer count:integer shared:boolean}")},
+    {{GET("/nonce/{id}", ledger_serve_nonces), ALWAYS,
+      .params = {{"id", DSDN_PARAM_ID},
+                 {"count", DSDN_PARAM_U64},
+                 {"above", DSDN_PARAM_U64},
+                 {"proof", DSDN_PARAM_TEXT}}},
+     "getNonce",
+     "The highest nonce of a key; with a proof that the caller holds the key, nonces that nobody else gets",
+     PAGE_JSON("{nonce:integer? pending:integer? first:integer? count:integer? shared:boolean?}")},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction",
      "The position of a transaction, and its first rejected event",
@@ -104,17 +104,9 @@ static const struct page ledger_pages[] = {
          " state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string? "
          "included_height:integer|null}")}};
 
-static const struct page sequencer_pages[] = {ROUTE_BUNDLES,
-                                              ROUTE_STATUS,
-                                              ROUTE_HEALTH,
-                                              ROUTE_READY,
-                                              ROUTE_METRICS,
-                                              ROUTE_EVENTS,
-                                              ROUTE_NONCE,
-                                              ROUTE_REFERENCE,
-                                              ROUTE_GENESIS,
-                                              ROUTE_NETWORK,
-                                              DASHBOARD_PAGES(serve_dashboard)};
+static const struct page sequencer_pages[] = {
+    ROUTE_BUNDLES, ROUTE_STATUS,    ROUTE_HEALTH,  ROUTE_READY,   ROUTE_METRICS,
+    ROUTE_EVENTS,  ROUTE_REFERENCE, ROUTE_GENESIS, ROUTE_NETWORK, DASHBOARD_PAGES(serve_dashboard)};
 
 static const struct schema schemas[] = {SCHEMA_CHECKPOINT, {NULL, NULL}};
 
@@ -127,8 +119,7 @@ const struct dsdn_route *ledger_routes(struct ledger *l)
     memcpy(l->pages + own_cnt, sequencer_pages, sizeof sequencer_pages);
     for (size_t i = 0; i < cnt; i++) { /* what a web client needs is public, or signed */
         struct dsdn_route *route = &l->pages[i].route;
-        route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_nonce ||
-                            route->answer == serve_reference;
+        route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_reference;
     }
     struct dsdn_route *routes =
         openapi_first_routes(&l->seq.serve.openapi, "dsdn-coordinator", l->pages, cnt, schemas);

@@ -168,7 +168,7 @@ def nonces(worker, query="", signer=None, lasts_ms=60000):
     state = json.load(request("/ledger"))
     claim = bytes([worker] * 16) + (state["now_ms"] + lasts_ms).to_bytes(8, "little")
     digest = hashlib.sha256(b"\x0ddsdn/nonces/1" + bytes.fromhex(state["genesis"]) + claim).digest()
-    answer = json.load(request(f"/nonce/{key.public_key}?{query}", claim + (signer or key).sign(digest)))
+    answer = json.load(request(f"/nonce/{key.public_key}?{query}&proof={(claim + (signer or key).sign(digest)).hex()}"))
     return answer.get("code") or (answer["first"], answer["shared"])
 
 
@@ -179,7 +179,8 @@ def shared_key():
         "EXPIRED",
     ]
     assert [nonces(1, query) for query in ("count=0", "count=16385", f"above={2**63}")] == ["PARAMETER"] * 3
-    assert json.load(request(f"/nonce/{key.public_key}", b"short"))["code"] == "MALFORMED"
+    for query in "proof=00", "proof=" + "0" * 178, "proof=" + "x" * 176, "count=1":
+        assert json.load(request(f"/nonce/{key.public_key}?{query}"))["code"] == "PARAMETER", query
     assert [nonces(1, "count=2"), nonces(1, "above=299")] == [(208, False), (300, False)]
     assert "shared" not in Response(signed(208) + signed(209) + signed(300) + signed(301)).head
 
