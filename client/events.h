@@ -8,6 +8,8 @@
 struct send_options {
     bool unsafe; /* only warn of unsafe parameter values */
     bool direct; /* by forced inclusion */
+    const char *reference; /* may be NULL; not with `direct` */
+    uint64_t *first;       /* with a reference: as for client_send_once */
 };
 
 /* ---- submit.c ---- */

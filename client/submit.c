@@ -5,6 +5,7 @@
 #include "client/heights.h"
 #include "client/money/fee.h"
 #include "client/money/funds.h"
+#include "client/once.h"
 #include "log/transaction.h"
 #include "roles/dsdn.h"
 #include "roles/governance/queries.h"
@@ -286,6 +287,8 @@ int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_opti
 {
     int rc = begin_submission(a, AGENT_UPKEEP, submitted, error);
     if (rc) return rc;
+    if (signing_request_is(json) && options.reference)
+        return end_submission(a, dsdn_fail(error, DSDN_E_USAGE, "a request is signed already, so it cannot get a reference; it counts only once anyway"), submitted);
     if (signing_request_is(json)) return end_submission(a, submit_request(a, json, options, error), submitted);
     const struct safety safety = client_safety(a, options.unsafe);
     struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a)};
@@ -293,7 +296,10 @@ int client_submit_events(struct dsdn *a, struct dsdn_view json, struct send_opti
     memcpy(draft.author, a->key.public_key, 32);
     rc = dsdn_draft_read(&draft, dsdn_head(safety.state)->version, json.bytes, json.len, error);
     if (!rc) rc = safety_check_draft(&safety, &draft, error);
-    if (!rc) rc = options.direct ? client_send_direct(a, &draft, error) : agent_send(a, &draft, error);
+    if (!rc && options.reference)
+        rc = client_send_once(a, draft, options.reference, draft.nonce != a->nonce, options.first, error);
+    else if (!rc)
+        rc = options.direct ? client_send_direct(a, &draft, error) : agent_send(a, &draft, error);
     dsdn_draft_free(&draft);
     return end_submission(a, rc, submitted);
 }

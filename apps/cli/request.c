@@ -13,12 +13,11 @@ enum {
     POLL_MS = 50
 };
 
-static int await_answer(struct dsdn_http *http, const struct dsdn_http_call *call, uint32_t silent_ms, struct dsdn_http_answer *a,
-                        struct dsdn_error *error)
+static int await_answer(struct dsdn_http *http, const struct dsdn_http_call *call, struct dsdn_http_answer *a, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     while (!rc && !dsdn_http_done(call, a)) {
-        if (dsdn_http_silent_ms(call) > silent_ms) {
+        if (dsdn_http_silent_ms(call) > TIMEOUT_MS) {
             *a = (struct dsdn_http_answer){.end = DSDN_HTTP_TIMEOUT, .detail = ""};
             break;
         }
@@ -40,15 +39,13 @@ static bool load_line(struct dsdn_view text, const struct wanted_line *wanted, s
     return found.len && !dsdn_json_load(json, found.bytes, found.len, NULL);
 }
 
-/* `wanted` may be NULL. */
-static int take_answer(const char *url, bool streamed, const struct wanted_line *wanted, const struct dsdn_http_answer *a,
-                       struct response *r, struct dsdn_error *error)
+int response_take(const char *url, const struct wanted_line *wanted, const struct dsdn_http_answer *a, struct response *r,
+                  struct dsdn_error *error)
 {
     if (a->end != DSDN_HTTP_ANSWERED)
         return dsdn_fail(error, DSDN_E_IO, "no coordinator answers at %s: %s%s", url,
                          *a->detail ? a->detail : dsdn_http_end_text(a->end), dsdn_http_tls_advice(a));
     r->status = a->status;
-    if (streamed && a->status == 200) return DSDN_OK;
     if (wanted && a->status == 200 ? load_line(a->body, wanted, &r->json)
                                    : a->body.len && !dsdn_json_load(&r->json, a->body.bytes, a->body.len, NULL))
         return DSDN_OK;
@@ -56,8 +53,7 @@ static int take_answer(const char *url, bool streamed, const struct wanted_line 
     return dsdn_fail(error, DSDN_E_MALFORMED, "the server at %s is not a coordinator", url);
 }
 
-static int perform(const char *url, const char *path, struct dsdn_http_request request, uint32_t silent_ms,
-                   const struct wanted_line *wanted, struct response *r, struct dsdn_error *error)
+static int perform(const char *url, const char *path, struct dsdn_http_request request, struct response *r, struct dsdn_error *error)
 {
     char whole[2048];
     struct dsdn_http *http = NULL;
@@ -72,9 +68,12 @@ static int perform(const char *url, const char *path, struct dsdn_http_request r
         struct dsdn_http_answer answer;
         rc = dsdn_http_start(http, &request, &call, error);
         if (rc) break;
-        rc = await_answer(http, call, silent_ms, &answer, error);
+        rc = await_answer(http, call, &answer, error);
         bool again = !rc && answer.end == DSDN_HTTP_CONNECT && clock_ticks() < end_ms;
-        if (!rc && !again) rc = take_answer(url, request.stream != NULL, wanted, &answer, r, error);
+        if (!rc && request.stream && answer.end == DSDN_HTTP_ANSWERED && answer.status == 200)
+            r->status = answer.status;
+        else if (!rc && !again)
+            rc = response_take(url, NULL, &answer, r, error);
         dsdn_http_end_call(http, call);
         if (!again) break;
     }
@@ -87,21 +86,7 @@ int request_json(const char *url, const char *path, const struct dsdn_text *body
     struct dsdn_http_request request = {.timeout_ms = TIMEOUT_MS, .get = !body};
     *r = (struct response){.status = 0};
     if (body) request.body = (struct dsdn_view){(const uint8_t *)body->bytes, body->len};
-    return perform(url, path, request, TIMEOUT_MS, NULL, r, error);
-}
-
-int request_within(const char *url, const char *path, uint32_t silent_ms, struct response *r, struct dsdn_error *error)
-{
-    *r = (struct response){.status = 0};
-    return perform(url, path, (struct dsdn_http_request){.timeout_ms = TIMEOUT_MS, .get = true}, silent_ms, NULL, r, error);
-}
-
-int request_line(const char *url, const char *path, const struct dsdn_text *body, const struct wanted_line *wanted, struct response *r,
-                 struct dsdn_error *error)
-{
-    const struct dsdn_http_request request = {.timeout_ms = TIMEOUT_MS, .body = {(const uint8_t *)body->bytes, body->len}};
-    *r = (struct response){.status = 0};
-    return perform(url, path, request, wanted->silent_ms, wanted, r, error);
+    return perform(url, path, request, r, error);
 }
 
 struct download {
@@ -123,7 +108,7 @@ int request_file(const char *url, const char *path, const char *file, struct res
     struct dsdn_http_request request = {.timeout_ms = INT32_MAX, .get = true, .stream = write_piece, .self = &d};
     *r = (struct response){.status = 0};
     int rc = stream_open(&d.out, file, error);
-    if (!rc) rc = perform(url, path, request, TIMEOUT_MS, NULL, r, error);
+    if (!rc) rc = perform(url, path, request, r, error);
     if (d.write_errno) rc = dsdn_fail_errno(error, d.write_errno, "cannot write %s", file);
     if (rc || r->status == 200) return stream_close(&d.out, rc, error);
     (void)stream_close(&d.out, DSDN_E_NOT_FOUND, NULL); /* discards the file */

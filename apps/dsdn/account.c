@@ -8,6 +8,7 @@
 #include "client/local.h"
 #include "client/money/service_costs.h"
 #include "client/work/work_account.h"
+#include "log/reference.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "views/tokens.h"
@@ -87,23 +88,30 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     uint8_t *text = NULL;
     size_t len;
     bool is_ledger;
-    int rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference}, &is_ledger, error);
+    uint64_t first = UINT64_MAX;
+    int rc = own.reference ? dsdn_reference_trim(own.reference, strlen(own.reference), &(struct dsdn_view){0}, error) : DSDN_OK;
+    if (rc) return rc;
+    rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference}, &is_ledger, error);
     if (rc || is_ledger) return rc;
     if (own.atomic.on || own.atomic.off) return dsdn_fail(error, DSDN_E_USAGE, "--atomic and --no-atomic are only for a ledger; pass its module with --catalogue");
-    if (own.reference) return dsdn_fail(error, DSDN_E_USAGE, "--reference is only for a ledger; pass its module with --catalogue");
     rc = session_begin(&s, options, AGENT_UPKEEP, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
         (void)fputs("note: to send to a ledger with native rules, pass its module with --catalogue FILE.so\n",
                     stderr);
     if (!rc) rc = client_read_input(&s.client->options, client_input_path(path), DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_typed_plain(&text, &len, error);
-    if (!rc) rc = client_submit_events(s.client, (struct dsdn_view){text, len}, (struct send_options){s.options->unsafe, own.direct}, &sent, error);
+    if (!rc) rc = client_submit_events(s.client, (struct dsdn_view){text, len}, (struct send_options){s.options->unsafe, own.direct, own.reference, &first}, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     if (rc == DSDN_E_MALFORMED && text && !sent.event_cnt && s.options->coordinator)
         (void)fputs("note: these were read as events of your storage network.  To send to a ledger, check that --coordinator answers; "
                     "native rules also need --catalogue FILE.so\n", stderr);
     bool is_soft = !rc && s.client->soft.promise.held;
-    if (!rc) printf("%s: %s, nonce %llu\n", is_soft ? "sent" : "in the log", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
+    const bool is_repeated = first != UINT64_MAX;
+    if (own.reference) send_tell_repeated(is_repeated);
+    if (is_repeated) dsdn_text_member_decimal(answer_details(), "sequence", first);
+    if (!rc)
+        printf("%s: %s, %s %llu\n", is_soft ? "sent" : "in the log", COUNTED(sent.event_cnt, "event", "events"), is_repeated ? "batch" : "nonce",
+               (unsigned long long)(is_repeated ? first : sent.nonce));
     if (is_soft) report_promise(session_report(&s), &s.client->soft.promise);
     if (is_soft) report_write_promise(session_report(&s), &s.client->soft.promise);
     if (sent.event_cnt) client_describe_submitted(answer_details(), &sent);
@@ -121,10 +129,9 @@ static const struct cli_option send_options[] = {
     {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic.on), .doc = "on a ledger: apply all of the events, or none (the default for a list)"},
     {"no-atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic.off), .doc = "on a ledger: let each event of a list count by itself"},
     {"reference", 0, CLI_TEXT, "TEXT", CLI_OWN(own, reference),
-     .doc = "on a ledger, such as an invoice number: this home sends each reference only once\n"
-            "The home stores the signed transaction under this reference, which is not published. A "
-            "repetition reports that transaction's outcome, and signs again only if it can never take "
-            "effect."},
+     .doc = "such as an invoice number: each reference of a key counts only once, from whichever machine\n"
+            "A repetition reports the first outcome, and other events are refused. Only a hash is published. A network "
+            "needs protocol 8.0.0. If a ledger has not adopted references, only this home remembers them."},
     {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
      .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out\n"
             "With a ledger's --genesis, none of the ledger's servers is needed."},
@@ -151,7 +158,7 @@ const struct cli_command send_command = {
     .name = "send",
     .least = 1,
     .most = 1,
-    .usage = "send EVENTS|REQUEST\nsend EVENTS --coordinator URL [--catalogue FILE] [--key FILE] [--reference TEXT]",
+    .usage = "send EVENTS [--reference TEXT]\nsend REQUEST\nsend EVENTS --coordinator URL [--catalogue FILE] [--key FILE] [--reference TEXT]",
     .doc = "Signs events with your key, submits them and waits for the outcome.  EVENTS is a JSON file with one event or an array of\n"
            "events (docs/reference/events.md).  A ledger's sequencer reports the outcome itself; native rules need --catalogue.\n"
            "A REQUEST that all have signed with `dsdn approve` is submitted as it is, at no cost to you.",

@@ -1,7 +1,6 @@
 /* ledger.c: `send` to a ledger.  The machine's clock plays no part: expiry is by the server's. */
 #include "apps/dsdn/ledger_sending.h"
 
-#include "client/wallet/reference.h"
 #include "log/key_file.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
@@ -30,16 +29,15 @@ static bool names_catalogue(const struct dsdn_genesis *genesis, const char *name
     return !*name || profile.len == len || !profile.bytes[len] || profile.bytes[len] == '\n';
 }
 
-/* Only a ledger's servers have the route /ledger.  A storage network can do without its coordinators, so each is tried just once. */
+/* Only a ledger's servers have the route /ledger.  A storage network can do without its coordinators, so they get little time. */
 static bool serves_ledger(const struct options *o)
 {
-    enum { FAILING_S = 2 }; /* for one that answers with errors */
+    enum { FAILING_S = 2, STARTING_MS = 1000 }; /* for one that answers with errors, and one that does not listen yet */
     struct ledger_servers servers;
-    ledger_servers_begin(&servers, o->coordinator, FAILING_S);
-    servers.silent_end_ms = 0;
-    servers.has_tried_all = true; /* a standby will do */
-    const bool serves = !ledger_ask(&servers, "/ledger", "", NULL) && servers.response.status == HTTP_OK;
-    response_free(&servers.response);
+    const int rc = ledger_servers_begin(&servers, o->coordinator, FAILING_S, NULL);
+    servers.silent_end_ms = clock_ticks() + STARTING_MS;
+    const bool serves = !rc && !ledger_ask(&servers, "/ledger", "", NULL) && servers.response.status == HTTP_OK;
+    ledger_servers_end(&servers);
     return serves;
 }
 
@@ -100,11 +98,12 @@ static int ask_rules(struct sending *s, struct dsdn_error *error)
     const struct options *o = s->options;
     if (s->request.direct && (o->full || o->trusted_state)) return dsdn_fail(error, DSDN_E_USAGE, "--full and --trusted-state ask no server, so they need --genesis");
     if (!o->coordinator) return dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL of the ledger's sequencer");
-    ledger_servers_begin(&s->servers, o->coordinator, o->timeout_s);
+    int rc = ledger_servers_begin(&s->servers, o->coordinator, o->timeout_s, error);
+    if (rc) return rc;
     memcpy(s->servers.genesis, s->genesis.hash, 32);
     s->draft.catalogue = catalogue_loaded(0);
     if (s->draft.catalogue) return ask_ledger(s, error);
-    int rc = ledger_ask(&s->servers, "/module", "", error);
+    rc = ledger_ask(&s->servers, "/module", "", error);
     if (rc || s->servers.response.status != HTTP_OK) return rc;
     rc = open_module(ledger_answer_text(&s->servers, "webassembly"), &s->draft.catalogue, error);
     return rc ? rc : ask_ledger(s, error);
@@ -204,7 +203,7 @@ static int fail_unknown(const struct sending *s, struct dsdn_error *error)
                          "transaction %s (nonce %llu) is at Celestia height %llu, but has no outcome yet. If it is eligible, the "
                          "sequencer must include it within origin_lag_max heights, or fall silent",
                          s->id, nonce, (unsigned long long)s->height);
-    if (!s->reference.is_open)
+    if (!s->request.reference && !s->reference.is_open)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "transaction %s (nonce %llu) may be in the log or get there later, and the home could not store it; "
                          "look with `dsdn-replay inspect` before you send the events again (%s)",
@@ -212,7 +211,15 @@ static int fail_unknown(const struct sending *s, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "the transaction with nonce %llu may be in the log or get there later; repeat this command %s%s, and its events "
                      "count only once (%s)",
-                     nonce, s->request.reference ? "as it is" : "with --reference ", s->request.reference ? "" : s->id, s->doubt);
+                     nonce, s->draft.reference ? "as it is" : s->request.reference ? "as it is, in this home" : "in this home with --reference ",
+                     s->request.reference ? "" : s->id, s->doubt);
+}
+
+void send_tell_repeated(bool is_repeated)
+{
+    dsdn_text_key(answer_details(), "repeated");
+    dsdn_text_bool(answer_details(), is_repeated);
+    if (is_repeated) (void)fputs("note: this reference was sent before, so its events count only once\n", stderr);
 }
 
 static int report(const struct sending *s, struct dsdn_error *error)
@@ -220,18 +227,22 @@ static int report(const struct sending *s, struct dsdn_error *error)
     const struct dsdn_draft *d = &s->draft;
     const struct sent_outcome *out = &s->outcome;
     struct dsdn_submitted sent = {.nonce = d->nonce, .event_cnt = d->event_cnt, .rejected_cnt = out->rejected_cnt};
+    if (sent.rejected_cnt > sent.event_cnt) sent.rejected_cnt = sent.event_cnt; /* the reference is not one of the user's */
+    if (out->is_repeated) sent.nonce = 0;
     sent.outcome = !out->is_known ? DSDN_SUBMITTED_UNKNOWN : sent.rejected_cnt ? DSDN_SUBMITTED_REJECTED : DSDN_SUBMITTED_APPLIED;
     client_describe_submitted(answer_details(), &sent);
     dsdn_text_member_string(answer_details(), "transaction", s->id);
     if (!out->is_known) return fail_unknown(s, error);
     dsdn_text_member_decimal(answer_details(), "sequence", out->sequence);
+    if (s->request.reference) send_tell_repeated(out->is_repeated || s->resubmits);
     if (sent.rejected_cnt)
         return dsdn_fail(
             error, DSDN_E_AUTHORITY, "event %llu.%u.%u (%s) was rejected: %s: %s%s", (unsigned long long)out->sequence, out->bundle, out->event,
             out->event < d->event_cnt ? d->catalogue->events->events[d->events[out->event].event].name : "?", out->code, out->message,
             sent.rejected_cnt < sent.event_cnt ? "; other events of the transaction were applied"
             : sent.event_cnt > 1               ? "; no event of the transaction was applied" : "");
-    printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)d->nonce);
+    printf("in the log: %s, %s %llu\n", COUNTED(sent.event_cnt, "event", "events"), out->is_repeated ? "batch" : "nonce",
+           (unsigned long long)(out->is_repeated ? out->sequence : d->nonce));
     return DSDN_OK;
 }
 
@@ -246,8 +257,6 @@ static int send_through_pool(struct sending *s, struct dsdn_error *error)
 static int send_events(struct sending *s, bool *is_ledger, struct dsdn_error *error)
 {
     const struct options *o = s->options;
-    const int malformed = s->request.reference ? reference_trim(s->request.reference, &(struct dsdn_view){0}, error) : DSDN_OK;
-    if (malformed) return malformed;
     if (s->request.direct && !o->da)
         return dsdn_fail(error, DSDN_E_USAGE, "--direct needs a Celestia node with funds: give --da, and its write token with --token-file");
     int rc = catalogue_loaded(0) ? load_key(o, &s->key, error) : DSDN_OK;
@@ -274,7 +283,7 @@ int ledger_send(const struct options *o, struct ledger_request request, bool *is
             0; /* it may quote the sequencer */
     else
         *error = (struct dsdn_error)DSDN_ERROR_INIT; /* of a request that was repeated */
-    response_free(&s.servers.response);
+    ledger_servers_end(&s.servers);
     ledger_reference_close(&s.reference);
     dsdn_text_free(&s.bundle);
     dsdn_draft_free(&s.draft);

@@ -23,6 +23,9 @@ struct ledger_request {
     const char *reference; /* may be NULL */
 };
 
+/* Says whether `send --reference` reports an earlier transaction. */
+void send_tell_repeated(bool is_repeated);
+
 /* `send` to a ledger: signs the events, gets them into the log, and reports the outcome.  If the options name no ledger, it does nothing
  * and clears *is_ledger. */
 int ledger_send(const struct options *o, struct ledger_request request, bool *is_ledger, struct dsdn_error *error);

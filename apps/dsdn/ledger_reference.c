@@ -1,10 +1,10 @@
 #include "apps/dsdn/ledger_reference.h"
 
-#include "client/wallet/reference.h"
 #include "log/batch.h"
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/private_dir.h"
+#include "log/reference.h"
 #include "net/clock.h"
 
 #include <errno.h>
@@ -42,13 +42,35 @@ static bool choose_file(struct ledger_reference *r, const struct options *o, con
     return options_home(o, name, r->path, sizeof r->path);
 }
 
+bool ledger_reference_has_folder(const struct options *o)
+{
+    char folder[PATH_MAX];
+    return options_home(o, "sent", folder, sizeof folder) && access(folder, F_OK) == 0;
+}
+
+/* A file that cannot be looked at counts, so that opening it says why. */
+static bool may_have_file(const struct options *o, const uint8_t genesis[32], struct dsdn_view text)
+{
+    struct ledger_reference r;
+    uint8_t hash[32];
+    return choose_file(&r, o, genesis, text, hash) &&
+           (access(r.path, F_OK) == 0 || (errno != ENOENT && ledger_reference_has_folder(o)));
+}
+
+bool ledger_reference_is_stored(const struct options *o, const uint8_t genesis[32], const char *text)
+{
+    struct dsdn_view trimmed;
+    return may_have_file(o, genesis, (struct dsdn_view){(const uint8_t *)text, strlen(text)}) ||
+           (!dsdn_reference_trim(text, strlen(text), &trimmed, NULL) && may_have_file(o, genesis, trimmed));
+}
+
 int ledger_reference_open(struct ledger_reference *r, const struct options *o, const uint8_t genesis[32],
                           const char *text, uint64_t end_ms, struct dsdn_error *error)
 {
     char folder[PATH_MAX], lock[PATH_MAX], untrimmed[PATH_MAX];
     uint8_t hash[32];
     struct dsdn_view trimmed;
-    int rc = reference_trim(text, &trimmed, error);
+    int rc = dsdn_reference_trim(text, strlen(text), &trimmed, error);
     if (rc) return rc;
     bool fits = choose_file(r, o, genesis, (struct dsdn_view){(const uint8_t *)text, strlen(text)}, hash);
     memcpy(untrimmed, r->path, sizeof untrimmed);

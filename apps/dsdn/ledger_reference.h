@@ -1,9 +1,8 @@
-/* ledger_reference.h: the transactions that `send --reference` has signed, so that a repetition submits the
- * same bytes.
+/* ledger_reference.h: the references that a home remembers, because the ledger's log could not.
  *
- * Each is a file in HOME/sent, named by the hash of the genesis and the trimmed reference, and kept for ever.
- * It is durable before it is submitted.  Commands with the same reference take turns, by a lock on one byte
- * of HOME/sent/lock. */
+ * Each is a file in HOME/sent with the signed transaction, so that a repetition submits the same bytes.  It
+ * is named by the hash of the genesis and the trimmed reference, is durable before it is submitted, and is
+ * kept for ever.  Commands with the same reference take turns, by a lock on one byte of HOME/sent/lock. */
 #ifndef DSDN_APPS_DSDN_LEDGER_REFERENCE_H
 #define DSDN_APPS_DSDN_LEDGER_REFERENCE_H
 
@@ -18,6 +17,11 @@ struct ledger_reference {
     uint8_t *earlier; /* what an earlier command has stored; NULL: nothing */
     size_t earlier_len;
 };
+
+/* Whether the home has the folder for such files. */
+bool ledger_reference_has_folder(const struct options *o);
+/* Whether it has this one.  It creates nothing. */
+bool ledger_reference_is_stored(const struct options *o, const uint8_t genesis[32], const char *text);
 
 /* LOCKED: another command still has this reference at end_ms, by clock_ticks.  Close it after a failure too.
  */

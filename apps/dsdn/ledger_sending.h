@@ -25,12 +25,17 @@ struct sending {
     uint64_t protocol;
     struct dsdn_text bundle;
     char id[65];
-    bool in_doubt;   /* its bytes have left, and the sequencer has not refused that very request */
-    char doubt[256]; /* why it has no outcome */
-    struct ledger_reference reference;
+    bool in_doubt; /* its bytes have left, and the sequencer has not refused the only request that had them */
+    bool earlier_in_doubt;             /* so are those of an earlier signature with the same reference */
+    char doubt[256];                   /* why it has no outcome */
+    struct ledger_reference reference; /* open only if the home remembers it */
+    bool resubmits;                    /* the bytes are those that the home had stored */
+    bool log_remembers;                /* then every new signature carries this hash: */
+    uint8_t reference_hash[32];
     uint64_t height; /* where it was posted; 0: it was not */
     struct sent_outcome {
         bool is_known;
+        bool is_repeated; /* it is that of an earlier transaction with this reference */
         uint64_t sequence;
         uint32_t bundle, rejected_cnt;
         uint32_t event; /* the first rejected one */

@@ -1,10 +1,14 @@
 /* ledger_submit.c: submits a transaction to a ledger's pool until it has an answer.
  *
- * The events count once, because of one rule: a transaction is in doubt once its bytes have left, unless the
- * sequencer answers that very request with a refusal.  It is then signed again only after a server has said
- * "never". */
+ * The events count once, because of one rule: they are signed again only after a server has said "never", or
+ * if they carry a reference that the log remembers.
+ *
+ * The first request goes to the best server alone, so that its refusal is certain.  After anything else the
+ * transaction is in doubt, and is submitted to all servers at once, again and again.  So it does not matter
+ * which of them is silent, gets nothing through, or takes over. */
 #include "apps/dsdn/ledger_sending.h"
 
+#include "log/reference.h"
 #include "net/clock.h"
 
 #include <assert.h>
@@ -15,13 +19,12 @@
 enum { LINES_SILENT_MS = 12000 }; /* the response begins at once, and has a line every 5 seconds */
 enum { WAIT_MAX_S = 10, PAUSE_MS = 250, GAP_BITS_MAX = 12, PATH_CAP = 64 };
 
-/* What one attempt has shown. */
-enum attempt {
-    SERVER_FAILED, /* or it cannot tell: another one may */
-    PENDING,
+/* What the servers have said of one signed transaction. */
+enum verdict {
+    OPEN,     /* nothing that ends it */
     ANSWERED, /* the outcome is known */
     REFUSED,
-    NEVER
+    SPENT /* its events may be signed again */
 };
 
 static bool has_code(const struct sending *s, const char *code)
@@ -49,6 +52,7 @@ static bool read_outcome(struct sending *s)
     struct sent_outcome *out = &s->outcome;
     *out = (struct sent_outcome){
         .is_known = json_is_integer(json_object_get(servers->response.json.root, "rejected_events")),
+        .is_repeated = json_is_true(json_object_get(servers->response.json.root, "repeated")),
         .sequence = ledger_answer_number(servers, "sequence"),
         .bundle = (uint32_t)ledger_answer_number(servers, "bundle"),
         .rejected_cnt = (uint32_t)ledger_answer_number(servers, "rejected_events"),
@@ -64,10 +68,11 @@ void sending_poll_outcome(struct sending *s)
     for (; !ledger_ask(servers, "/transaction/", s->id, NULL); clock_sleep(LEDGER_POLL_MS)) {
         if (servers->response.status == HTTP_OK) (void)read_outcome(s);
         if (servers->response.status != HTTP_NOT_FOUND || clock_ticks() >= servers->end_ms) return;
+        servers->chosen = NULL; /* it may have become stale */
     }
 }
 
-/* ---- one attempt ---- */
+/* ---- one signed transaction ---- */
 
 /* Only a line of the sequencer refuses.  A proxy may have passed the request on before it failed, or before
  * it asked the standby. */
@@ -79,50 +84,158 @@ static bool is_failure_of_path(const struct sending *s)
             (has_code(s, "NO_AUTHORITY") || has_code(s, "HALTED") || has_code(s, "UNAVAILABLE")));
 }
 
-/* The first attempt does not wait, so that a conflict of nonces is seen at once. */
-static enum attempt post_transaction(struct sending *s, struct dsdn_error *error)
-{
-    char path[PATH_CAP];
-    const uint64_t now_ms = clock_ticks(), end_ms = s->servers.end_ms;
-    const uint64_t left_s = s->in_doubt && end_ms > now_ms ? (end_ms - now_ms + 999) / 1000 : 0;
-    (void)snprintf(path, sizeof path, "/transactions?timeout=%u",
-                   left_s < WAIT_MAX_S ? (unsigned)left_s : WAIT_MAX_S);
-    const struct wanted_line wanted = {.member = "state", .last = s->in_doubt, .silent_ms = LINES_SILENT_MS};
-    if (ledger_post(&s->servers, path, &s->bundle, &wanted, error) || is_failure_of_path(s)) {
-        s->in_doubt = true;
-        return SERVER_FAILED;
-    }
-    const char *state = ledger_answer_text(&s->servers, "state");
-    if (strcmp(state, "refused") == 0) return REFUSED;
-    if (strcmp(state, "never") == 0) return NEVER;
-    if (strcmp(state, "unknown") == 0) return s->in_doubt ? SERVER_FAILED : REFUSED;
-    s->in_doubt = true;
-    return read_outcome(s) ? ANSWERED : PENDING;
-}
-
-/* ---- signing ---- */
-
 static struct dsdn_view signed_bytes(const struct sending *s)
 {
     return (struct dsdn_view){(const uint8_t *)s->bundle.bytes, s->bundle.len};
 }
 
+/* The first request does not wait, so that a conflict of nonces is seen at once. */
+static int post(struct sending *s, struct ledger_server *to, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    const uint64_t now_ms = to->asked_ms = clock_ticks(), end_ms = s->servers.end_ms;
+    s->in_doubt |= ledger_is_asking(&s->servers);
+    const uint64_t left_s = s->in_doubt && end_ms > now_ms ? (end_ms - now_ms + 999) / 1000 : 0;
+    (void)snprintf(path, sizeof path, "/transactions?timeout=%u",
+                   left_s < WAIT_MAX_S ? (unsigned)left_s : WAIT_MAX_S);
+    return ledger_start(&s->servers, to,
+                        &(struct ledger_call){path, signed_bytes(s), {"state", s->in_doubt}, LINES_SILENT_MS},
+                        error);
+}
+
+static void prefer(struct sending *s, struct ledger_server *first, uint64_t at_ms)
+{
+    for (size_t i = 0; i < s->servers.cnt; i++) s->servers.list[i].again_ms = at_ms + LEDGER_PATIENCE_MS;
+    first->again_ms = at_ms;
+}
+
+static bool is_accepted(const struct sending *s)
+{
+    for (size_t i = 0; i < s->servers.cnt; i++)
+        if (s->servers.list[i].has_accepted) return true;
+    return false;
+}
+
+static int fail_refused(const struct sending *s, struct dsdn_error *error)
+{
+    if (has_code(s, "REFERENCE_USED"))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "this reference was used for other events, so these have had no effect");
+    const int code = has_code(s, "POOL_FULL")     ? DSDN_E_INCOMPLETE
+                     : has_code(s, "AUTHOR_FULL") ? DSDN_E_IO
+                                                  : DSDN_E_AUTHORITY;
+    return ledger_refused(&s->servers, code, error);
+}
+
+static enum verdict stays_open(struct sending *s)
+{
+    if (!s->in_doubt)
+        for (size_t i = 0; i < s->servers.cnt; i++) s->servers.list[i].again_ms = 0;
+    s->in_doubt = true;
+    return OPEN;
+}
+
+static enum verdict judge_refusal(struct sending *s, struct ledger_server *from, const char *state)
+{
+    const bool is_never = strcmp(state, "never") == 0;
+    const bool is_dead = is_never || strcmp(state, "unknown") == 0;
+    const bool can_change = has_code(s, "EXPIRED") ? s->chooses_expiry : s->chooses_nonce;
+    /* No server would take it. */
+    if (has_code(s, "MALFORMED") || has_code(s, "REFERENCE_USED")) {
+        s->in_doubt = s->earlier_in_doubt = false;
+        return REFUSED;
+    }
+    if (is_never) s->in_doubt = false;
+    if (is_dead || is_conflict(s)) {
+        if (!can_change) return s->in_doubt ? OPEN : REFUSED;
+        return is_never || s->draft.reference ? SPENT : stays_open(s);
+    }
+    if (!may_pass(s)) return is_accepted(s) ? OPEN : REFUSED;
+    if (!s->in_doubt) prefer(s, from, from->again_ms);
+    return OPEN;
+}
+
+/* *error becomes the reason, unless the outcome is known. */
+static enum verdict judge(struct sending *s, struct ledger_server *from, int failed, struct dsdn_error *error)
+{
+    const char *state = ledger_answer_text(&s->servers, "state");
+    from->again_ms = from->asked_ms + PAUSE_MS;
+    from->has_accepted = false;
+    if (failed || is_failure_of_path(s)) {
+        if (!failed) (void)ledger_refused(&s->servers, DSDN_E_IO, error);
+        return stays_open(s);
+    }
+    if (strcmp(state, "refused") == 0 || strcmp(state, "never") == 0 || strcmp(state, "unknown") == 0) {
+        (void)fail_refused(s, error);
+        return judge_refusal(s, from, state);
+    }
+    from->has_accepted = true;
+    return read_outcome(s) ? ANSWERED : stays_open(s);
+}
+
+static int post_where_due(struct sending *s, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (struct ledger_server *to = s->servers.list; !rc && to < s->servers.list + s->servers.cnt; to++)
+        if (!to->call && clock_ticks() >= to->again_ms) rc = post(s, to, error);
+    return rc;
+}
+
+/* OPEN: the time is over.  Requests that are under way then get a moment to end. */
+static enum verdict submit_signed(struct sending *s, struct dsdn_error *error)
+{
+    struct ledger_servers *servers = &s->servers;
+    enum verdict verdict = OPEN;
+    (void)dsdn_fail(error, DSDN_E_IO, "no server has answered");
+    for (size_t i = 0; i < servers->cnt; i++) {
+        servers->list[i].again_ms = 0;
+        servers->list[i].has_accepted = false;
+    }
+    if (!s->in_doubt) prefer(s, servers->chosen ? servers->chosen : servers->list, clock_ticks());
+    for (int rc = post_where_due(s, error); !rc && verdict == OPEN;) {
+        struct ledger_server *from;
+        const int failed = ledger_await(servers, &from, error);
+        if (from) verdict = judge(s, from, failed, error);
+        if (verdict != OPEN || (failed && !from)) break;
+        if (clock_ticks() < servers->end_ms)
+            rc = post_where_due(s, error);
+        else if (!ledger_is_asking(servers) || clock_ticks() >= servers->end_ms + LEDGER_PATIENCE_MS)
+            break;
+    }
+    if (verdict == OPEN) s->in_doubt |= ledger_is_asking(servers);
+    if (verdict == OPEN && is_accepted(s)) (void)dsdn_fail(error, DSDN_E_INCOMPLETE, "it is still pending");
+    ledger_abandon(servers);
+    return verdict;
+}
+
+/* ---- signing ---- */
+
 /* The random gap grows with each conflict, so that it can pass a process that uses the key all the time. */
+static int choose_nonce(struct sending *s, uint32_t conflicts, struct dsdn_error *error)
+{
+    uint64_t highest;
+    const int rc = sending_ask_nonce(s, &highest, error);
+    if (rc) return rc;
+    const uint64_t pending = ledger_answer_number(&s->servers, "pending");
+    if (pending > highest) highest = pending;
+    if (s->draft.nonce > highest) highest = s->draft.nonce;
+    s->draft.nonce =
+        highest + 1 + randombytes_uniform(1u << (conflicts < GAP_BITS_MAX ? conflicts : GAP_BITS_MAX));
+    return DSDN_OK;
+}
+
 static int sign_anew(struct sending *s, uint32_t conflicts, struct dsdn_error *error)
 {
-    assert(!s->in_doubt);
-    uint64_t logged = 0;
-    int rc = s->chooses_nonce ? sending_ask_nonce(s, &logged, error) : DSDN_OK;
+    assert(!s->in_doubt || s->draft.reference);
+    s->earlier_in_doubt |= s->in_doubt;
+    s->in_doubt = s->resubmits = false;
+    int rc = s->chooses_nonce ? choose_nonce(s, conflicts, error) : DSDN_OK;
     if (rc) return rc;
-    if (s->chooses_nonce) {
-        const uint64_t pending = ledger_answer_number(&s->servers, "pending");
-        const uint32_t gap = randombytes_uniform(1u << (conflicts < GAP_BITS_MAX ? conflicts : GAP_BITS_MAX));
-        if (pending > logged) logged = pending;
-        s->draft.nonce = 1 + (logged > s->draft.nonce ? logged : s->draft.nonce) + gap;
-    }
     if (s->chooses_expiry) s->draft.valid_until = sending_choose_expiry(s);
+    if (s->log_remembers) s->draft.reference = s->reference_hash;
     rc = sending_seal(s, error);
-    return rc || !s->reference.is_open ? rc : ledger_reference_store(&s->reference, signed_bytes(s), error);
+    if (rc || s->log_remembers || !s->reference.is_open) return rc;
+    return ledger_reference_store(&s->reference, signed_bytes(s), error);
 }
 
 /* Signatures are deterministic, so the same events under the same key give the stored bytes. */
@@ -143,49 +256,54 @@ static int sign_as_before(struct sending *s, struct dsdn_error *error)
         return dsdn_fail_at(
             error, DSDN_E_USAGE, r->path, DSDN_NO_OFFSET,
             "this reference was used for other events or with another key, so nothing was sent");
-    (void)fputs("note: this reference was sent before, so its events count only once\n", stderr);
-    s->in_doubt = true;
+    s->in_doubt = s->resubmits = true;
     return DSDN_OK;
+}
+
+/* ---- who remembers the reference ---- */
+
+/* Another home may have sent this reference, and nothing could tell. */
+static int check_home(struct sending *s, struct dsdn_error *error)
+{
+    char folder[PATH_MAX];
+    uint64_t highest;
+    if (ledger_reference_has_folder(s->options) || !options_home(s->options, "sent", folder, sizeof folder))
+        return DSDN_OK;
+    const int rc = sending_ask_nonce(s, &highest, error);
+    if (rc || (!highest && !ledger_answer_number(&s->servers, "pending"))) return rc;
+    if (ledger_reference_has_folder(s->options)) return DSDN_OK; /* a command beside this one has signed */
+    return dsdn_fail_at(
+        error, DSDN_E_USAGE, folder, DSDN_NO_OFFSET,
+        "nothing was sent: this ledger's log does not remember references yet, and this home has none, although the "
+        "key has signed before. Use the home that sent them, or create this folder if there is none");
+}
+
+static int open_reference(struct sending *s, struct dsdn_error *error)
+{
+    const char *text = s->request.reference;
+    int rc = ledger_ask(&s->servers, "/schema", "", error);
+    if (rc) return rc;
+    if (s->servers.response.status != HTTP_OK) return response_error(&s->servers.response, error);
+    s->log_remembers = json_is_object(json_object_get(s->servers.response.json.root, "reference"));
+    rc = s->log_remembers
+             ? dsdn_reference_from_text(&s->key, s->draft.genesis, text, s->reference_hash, error)
+             : check_home(s, error);
+    if (rc || (s->log_remembers && !ledger_reference_is_stored(s->options, s->draft.genesis, text)))
+        return rc;
+    return ledger_reference_open(&s->reference, s->options, s->draft.genesis, text, s->servers.end_ms, error);
 }
 
 /* ---- all attempts ---- */
 
-static int fail_refused(const struct sending *s, struct dsdn_error *error)
-{
-    const int code = has_code(s, "POOL_FULL")     ? DSDN_E_INCOMPLETE
-                     : has_code(s, "AUTHOR_FULL") ? DSDN_E_IO
-                                                  : DSDN_E_AUTHORITY;
-    return ledger_refused(&s->servers, code, error);
-}
-
 /* Fails with the last attempt's reason. */
-static int attempt_until_answered(struct sending *s, struct dsdn_error *error)
+static int submit_until_answered(struct sending *s, struct dsdn_error *error)
 {
-    struct ledger_servers *servers = &s->servers;
-    for (uint32_t conflicts = 0;;) {
-        const uint64_t begun_ms = clock_ticks();
-        const bool was_in_doubt = s->in_doubt;
-        const enum attempt attempt = post_transaction(s, error);
-        if (attempt == ANSWERED) return DSDN_OK;
-        if (attempt == NEVER) s->in_doubt = false;
-
-        const bool is_late = clock_ticks() >= servers->end_ms;
-        const bool was_refused = attempt == NEVER || attempt == REFUSED;
-        const bool is_spent =
-            was_refused && !s->in_doubt && (is_conflict(s) || has_code(s, "INDEX_INCOMPLETE"));
-        const bool can_change = has_code(s, "EXPIRED") ? s->chooses_expiry : s->chooses_nonce;
-        if (was_refused && (is_late || !(is_spent ? can_change : may_pass(s)))) return fail_refused(s, error);
-        if (is_late && attempt == PENDING) return dsdn_fail(error, DSDN_E_INCOMPLETE, "it is still pending");
-        if (is_late)
-            return servers->response.json.root ? ledger_refused(servers, DSDN_E_IO, error) : DSDN_E_IO;
-
-        /* A server that would not wait has a trouble of its own. */
-        const bool is_hasty = attempt == PENDING && was_in_doubt && clock_ticks() - begun_ms < PAUSE_MS;
-        if (is_hasty || (attempt != PENDING && !is_spent)) clock_sleep(PAUSE_MS);
-        if (is_hasty || attempt == SERVER_FAILED) ledger_use_next(servers);
-        const bool checks_server = attempt == SERVER_FAILED || (attempt == PENDING && was_in_doubt);
-        int rc = checks_server ? ledger_ask(servers, "/ledger", "", error) : DSDN_OK;
-        if (!rc && is_spent) rc = sign_anew(s, conflicts++, error);
+    for (uint32_t conflicts = 1;; conflicts++) {
+        const enum verdict verdict = submit_signed(s, error);
+        if (verdict == ANSWERED) return DSDN_OK;
+        if (verdict != SPENT || clock_ticks() >= s->servers.end_ms) return error->code;
+        s->servers.chosen = NULL; /* the roles may have changed meanwhile */
+        const int rc = sign_anew(s, conflicts, error);
         if (rc) return rc;
     }
 }
@@ -202,15 +320,11 @@ static void store_under_id(struct sending *s)
 int sending_submit(struct sending *s, struct dsdn_error *error)
 {
     const char *reference = s->request.reference;
-    int rc = reference ? ledger_reference_open(&s->reference, s->options, s->draft.genesis, reference,
-                                               s->servers.end_ms, error)
-                       : DSDN_OK;
+    int rc = reference ? open_reference(s, error) : DSDN_OK;
     if (!rc) rc = s->reference.earlier ? sign_as_before(s, error) : sign_anew(s, 0, error);
     if (rc) return rc;
-    rc = attempt_until_answered(s, error);
-    const bool is_malformed =
-        s->servers.response.status == HTTP_OK && has_code(s, "MALFORMED"); /* no server would take it */
-    if (!rc || !s->in_doubt || is_malformed) return rc;
+    rc = submit_until_answered(s, error);
+    if (!rc || !(s->in_doubt || s->earlier_in_doubt)) return rc;
     (void)snprintf(s->doubt, sizeof s->doubt, "%.*s", (int)sizeof s->doubt - 1, error->message);
     if (!reference) store_under_id(s);
     return DSDN_OK;

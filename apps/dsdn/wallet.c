@@ -17,7 +17,7 @@
 /* Options that only this file reads. */
 static struct {
     bool withdraw, csv;
-    const char *reference, *website, *description, *from, *to;
+    const char *reference, *memo, *website, *description, *from, *to;
 } own;
 
 /* ---- commands that sign ---- */
@@ -44,7 +44,9 @@ static int send_order(const struct options *o, struct wallet_request request, st
     struct preview done;
     int rc = wallet_read(&request, &order, error);
     if (rc) return rc;
-    rc = (request.kind == PREVIEW_PAY ? session_begin_light : session_begin)(&s, o, o->dry_run ? AGENT_READS : AGENT_UPKEEP, error);
+    rc = session_open(&s, o, error);
+    if (!rc && request.reference) rc = wallet_check_home(s.client, error);
+    if (!rc) rc = (request.kind == PREVIEW_PAY ? agent_begin_light : agent_begin)(s.client, o->dry_run ? AGENT_READS : AGENT_UPKEEP, error);
     if (rc || (rc = agent_need_holdings(s.client, error))) return session_close(&s, rc);
     struct wallet_dialogue d = session_dialogue(&s);
     if (lists_stakes && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
@@ -61,7 +63,7 @@ static int send_order(const struct options *o, struct wallet_request request, st
     {                                                                                                                       \
         const struct options *o = options;                                                                                  \
         const char *first = arguments->cnt ? arguments->items[0] : NULL, *second = arguments->cnt > 1 ? arguments->items[1] : NULL; \
-        return send_order(o, (struct wallet_request){what, first, second, .reference = own.reference}, error);              \
+        return send_order(o, (struct wallet_request){what, first, second, own.reference, .memo = own.memo}, error);         \
     }
 SIGNING_COMMAND(pay, PREVIEW_PAY)
 SIGNING_COMMAND(delegate, PREVIEW_DELEGATE)
@@ -242,9 +244,11 @@ static const struct cli_option validator_options[] = {
      .doc = "the validator's description, up to 255 bytes"},
     {.name = NULL}};
 
-static const struct cli_option reference_option[] = {
+static const struct cli_option pay_options[] = {
     {"reference", 0, CLI_TEXT, "TEXT", CLI_OWN(own, reference),
-     .doc = "pay only once from this home under this reference, such as an invoice number; its SHA-256 is published"},
+     .doc = "pay only once under this reference, such as an invoice number, from whichever machine\n"
+            "A repetition reports the first outcome. Before protocol 8.0.0, only this home remembers the reference."},
+    {"memo", 0, CLI_TEXT, "TEXT", CLI_OWN(own, memo), .doc = "publish the SHA-256 of this text, so that the recipient can match the payment"},
     {.name = NULL}};
 
 static const struct cli_option csv_option[] = {
@@ -277,10 +281,10 @@ const struct cli_command pay_command = {
     .name = "pay",
     .least = 2,
     .most = 2,
-    .usage = "pay ADDRESS AMOUNT [--reference TEXT] [--yes | --dry-run]",
+    .usage = "pay ADDRESS AMOUNT [--reference TEXT] [--memo TEXT] [--yes | --dry-run]",
     .doc = "Sends tokens, which cannot be undone.  AMOUNT is tokens (2.5), USD (5usd) or `all`.  Like all commands that move tokens, it shows\n"
            "the consequences and asks; without a terminal it needs --yes.  After a timeout, run it again: it does not pay twice.",
-    .options = {reference_option, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {pay_options, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .own = &own,
     .run = command_pay,
 };

@@ -2,8 +2,8 @@
 #include "client/wallet/plan.h"
 
 #include "client/operator/operator.h"
-#include "client/wallet/reference.h"
 #include "log/hash.h"
+#include "log/reference.h"
 #include "log/text/number.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
@@ -74,9 +74,16 @@ int wallet_read(const struct wallet_request *r, struct wallet_order *order, stru
     *order = (struct wallet_order){.request = *r};
     if (r->reference) {
         struct dsdn_view trimmed;
-        rc = reference_trim(r->reference, &trimmed, error);
+        rc = dsdn_reference_trim(r->reference, strlen(r->reference), &trimmed, error);
         if (rc) return rc;
         dsdn_sha256(trimmed.bytes, trimmed.len, order->reference);
+    }
+    if (r->memo) {
+        const char *text = r->memo;
+        size_t len = strlen(text);
+        dsdn_typed_value(&text, &len);
+        if (!len) return dsdn_fail(error, DSDN_E_USAGE, "--memo is empty");
+        dsdn_sha256(text, len, order->memo);
     }
     switch (r->kind) {
     case PREVIEW_PAY: rc = address_parse("the recipient", r->target, order->target, error); break;
@@ -103,6 +110,7 @@ void wallet_intent(const struct wallet_order *order, uint8_t intent[32])
     dsdn_store64(bytes + 11, order->number);
     memcpy(bytes + 19, order->target, 32);
     memcpy(bytes + 51, order->reference, 32);
+    if (!order->request.reference) memcpy(bytes + 83, order->memo, 32); /* release 0.5.0 took the reference for the memo */
     for (size_t i = 0; i < 3; i++)
         if (texts[i]) dsdn_sha256(texts[i], strlen(texts[i]), bytes + 83 + 32 * i);
     dsdn_sha256(bytes, sizeof bytes, intent);

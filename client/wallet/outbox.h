@@ -24,7 +24,7 @@ struct outbox_entry {
     uint64_t signed_ms;
     uint64_t cost;         /* what it takes from the balance, without gas */
     uint8_t intent[32];    /* hash of what the user asked for */
-    uint8_t reference[32]; /* hash of --reference; zero: none */
+    uint8_t reference[32]; /* hash of --reference; zero if there is none, or if the log remembers it */
     uint8_t id[32];
     uint32_t len;
     uint8_t bytes[OUTBOX_BUNDLE_MAX];

@@ -46,8 +46,9 @@ static uint64_t gas_fee(const struct wallet_account *a, const struct wallet_plan
     uint32_t event = (uint32_t)dsdn_event_find(&dsdn_event_table, plan->type);
     uint64_t price = a->gas_price && dsdn_gas_charged(a->state) ? a->gas_price : dsdn_gas_price(a->state);
     if (!a->gas_price && dsdn_catalogue.reducers[event].duty && dsdn_gas_exempt(a->state, a->key, a->now_ms, 0)) return 0;
+    const uint64_t for_reference = dsdn_zero32(plan->reference) ? 0 : payer_event_gas(dsdn_EVENT_reference_given, sizeof plan->reference);
     return dsdn_capped_mul(price, DSDN_GAS_BUNDLE + DSDN_GAS_BYTE * DSDN_BUNDLE_LEN + payer_event_gas(dsdn_EVENT_fee_offered, OFFER_LEN) +
-                                      payer_event_gas(event, plan->len));
+                                      payer_event_gas(event, plan->len) + for_reference);
 }
 
 static int fail_balance(const struct wallet_account *a, const struct wallet_plan *plan, struct dsdn_error *error)
@@ -126,7 +127,8 @@ static uint64_t sendable(const struct job *j)
 static int plan_payment(const struct job *j)
 {
     struct preview *p = j->p;
-    struct dsdn_ev_transfer e = {.to = p->target, .memo_hash = j->order->request.reference ? j->order->reference : NULL};
+    struct dsdn_ev_transfer e = {.to = p->target, .memo_hash = j->order->request.memo ? j->order->memo : NULL};
+    memcpy(j->plan->reference, j->order->logged, 32);
     int rc = encode(j, dsdn_EVENT_transfer, &e); /* for its gas, which does not depend on the amounts */
     if (rc) return rc;
     uint64_t all = sendable(j);

@@ -12,7 +12,7 @@ struct wallet_request {
     enum preview_kind kind;
     const char *target; /* an address, a validator, a proposal's number, or a transaction's ID */
     const char *value;  /* an amount, a percentage or a vote */
-    const char *reference;
+    const char *reference, *memo;
     const char *name, *website, *description; /* NULL: unchanged */
 };
 
@@ -23,7 +23,9 @@ struct wallet_order {
     struct amount amount;
     uint64_t number; /* a commission or a proposal */
     uint8_t vote;
-    uint8_t reference[32]; /* its hash; zero: none */
+    uint8_t reference[32]; /* its SHA-256, which never leaves the home; zero: none */
+    uint8_t memo[32];      /* its SHA-256 */
+    uint8_t logged[32];    /* the reference's hash for a log that remembers it (log/reference.h); otherwise zero */
 };
 
 /* wallet_read checks all that needs no state.  USAGE. */
@@ -63,6 +65,7 @@ struct wallet_plan {
     uint8_t version;
     uint32_t len;
     uint8_t payload[WALLET_PAYLOAD_MAX];
+    uint8_t reference[32]; /* the hash that follows the event; zero: none */
 };
 
 /* wallet_plan fails if the log would reject a resolved order now: with INCOMPLETE for want of tokens, and otherwise USAGE;

@@ -1,13 +1,17 @@
 /* send.c: signs and submits the wallet's transactions, and follows up on earlier ones. */
 #include "client/wallet/wallet.h"
 
+#include "client/light.h"
 #include "client/money/fee.h"
 #include "client/wallet/outbox.h"
+#include "client/wallet/recall.h"
 #include "log/transaction.h"
 #include "roles/amount.h"
 #include "roles/delegation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
+
+#include <unistd.h>
 
 enum {
     VALID_MS = 3600000,
@@ -20,6 +24,8 @@ struct wallet {
     struct outbox box;
     struct transaction tx; /* the one in question */
     uint8_t intent[32], reference[32];
+    const struct wallet_order *once; /* the order, if the log remembers its reference */
+    struct dsdn_reference_use use;   /* of that reference, if find_earlier has found it */
 };
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -57,6 +63,12 @@ static int close_wallet(struct wallet *w, int rc)
 }
 
 /* ---- earlier transactions ---- */
+
+static bool is_remembered_by_log(const struct outbox_entry *entry)
+{
+    const struct dsdn_bundle bundle = outbox_bundle(entry);
+    return dsdn_reference_find(&bundle) != NULL;
+}
 
 /* Sets w->tx to an entry and what has become of it. */
 static int look_up(struct wallet *w, const struct outbox_entry *entry, struct dsdn_error *error)
@@ -127,7 +139,7 @@ static int find_done(struct wallet *w, bool *done, struct dsdn_error *error)
         bool unseen = e->state == OUTBOX_SIGNED || e->state == OUTBOX_REFUSED;
         bool counts = referenced ? e->state != OUTBOX_ENDED : unseen && dsdn_capped_sub(agent_now(w->a), e->signed_ms) < REPETITION_MS;
         bool same = dsdn_equal32(e->intent, w->intent);
-        if (!counts || !(same || (referenced && dsdn_equal32(e->reference, w->reference)))) continue;
+        if (!counts || is_remembered_by_log(e) || !(same || (referenced && dsdn_equal32(e->reference, w->reference)))) continue;
         struct dsdn_error why = DSDN_ERROR_INIT;
         int rc = look_up_request(w, e, &why);
         if (rc == DSDN_E_INCOMPLETE && e->state == OUTBOX_APPLIED) { /* older than the home's copy of the log */
@@ -142,6 +154,13 @@ static int find_done(struct wallet *w, bool *done, struct dsdn_error *error)
         *done = w->tx.status == TRANSACTION_APPLIED;
     }
     return DSDN_OK;
+}
+
+/* The same, but it asks the log first. */
+static int find_earlier(struct wallet *w, bool *done, struct dsdn_error *error)
+{
+    *done = w->once && dsdn_reference_use_of(state_of(w), w->a->key.public_key, w->once->logged, &w->use);
+    return *done ? wallet_recall(w->a, w->once, &w->use, &w->tx, error) : find_done(w, done, error);
 }
 
 /* ---- signing ---- */
@@ -187,6 +206,7 @@ static int sign(const struct wallet *w, const struct wallet_plan *plan, struct t
     int rc = b && offered ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     if (!rc) rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, terms.nonce, renewed(w, terms.valid_until), error);
     if (!rc) rc = dsdn_batch_builder_event(b, plan->type, plan->version, plan->payload, plan->len, error);
+    if (!rc && !dsdn_zero32(plan->reference)) rc = dsdn_reference_append(b, plan->reference, error);
     if (!rc) rc = dsdn_transaction_sign(b, a->follower.genesis.hash, &a->key, &bundle, error);
     if (!rc) rc = payer_offer(&payer, offered, &bundle, error);
     if (!rc && bundle.len > sizeof entry->bytes) rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the transaction is too large for the wallet");
@@ -207,7 +227,7 @@ static int record(struct wallet *w, const struct wallet_plan *plan, struct terms
     if (rc) return rc;
     memcpy(entry.id, w->tx.id, 32);
     memcpy(entry.intent, w->intent, 32);
-    memcpy(entry.reference, w->reference, 32);
+    if (!is_remembered_by_log(&entry)) memcpy(entry.reference, w->reference, 32);
     return outbox_put(&w->box, &entry, error);
 }
 
@@ -220,6 +240,15 @@ static void note_batch(void *self, const struct dsdn_prepared *batch)
     w->tx.sequence = batch->batch.header.sequence;
     w->tx.time_ms = batch->batch.header.time_ms;
     w->tx.rate = usd_rate_of(state_of(w), w->tx.time_ms);
+}
+
+/* Another transaction has used the nonce or the reference of w->tx. */
+static void give_up(struct wallet *w)
+{
+    struct outbox_entry *e = entry_with(w, w->tx.id);
+    e->state = is_spent(w, e) ? OUTBOX_ENDED : OUTBOX_REFUSED;
+    (void)outbox_put(&w->box, e, NULL);
+    transaction_close(&w->tx);
 }
 
 static int submit(struct wallet *w, struct dsdn_error *error)
@@ -238,7 +267,9 @@ static int submit(struct wallet *w, struct dsdn_error *error)
         w->tx.status = w->tx.promise.held ? TRANSACTION_PENDING : TRANSACTION_APPLIED;
         return DSDN_OK;
     }
-    if (a->sent.end == TRACKER_REJECTED && !is_spent(w, entry_with(w, w->tx.id))) {
+    if (a->sent.end == TRACKER_OVERTAKEN && a->connected && (w->once || !is_spent(w, entry_with(w, w->tx.id)))) {
+        give_up(w);
+    } else if (a->sent.end == TRACKER_REJECTED && !is_spent(w, entry_with(w, w->tx.id))) {
         w->tx.status = TRANSACTION_REFUSED;
     } else if (a->sent.end == TRACKER_REJECTED && a->sent.rejected_cnt) {
         w->tx.status = TRANSACTION_FAILED;
@@ -268,21 +299,30 @@ static void check_commission(const struct wallet *w, const struct preview *p, ui
                percent_text(commission_of(w, p->target), percent));
 }
 
-static int carry_out(struct wallet *w, const struct wallet_plan *plan, struct terms terms, const struct wallet_dialogue *d, struct dsdn_error *error)
+/* *repeated: another command has used the reference meanwhile. */
+static int carry_out(struct wallet *w, const struct wallet_plan *plan, struct terms terms, const struct wallet_dialogue *d, bool *repeated,
+                     struct dsdn_error *error)
 {
     struct report preview = d->report;
     preview.out = d->preview;
     report_preview(&preview, &plan->preview);
     if (d->dry_run) return DSDN_OK;
+    struct dsdn_error why = DSDN_ERROR_INIT;
     uint16_t commission = commission_of(w, plan->preview.target);
     int rc = d->confirm ? d->confirm(error) : DSDN_OK;
     if (!rc) rc = record(w, plan, terms, error);
     if (rc) return rc;
-    rc = submit(w, error);
+    rc = submit(w, &why);
+    for (uint32_t signed_cnt = 1; rc && w->once && !w->tx.bytes.len && signed_cnt < ONCE_SIGNATURES_MAX; signed_cnt++) {
+        /* Its nonce may have gone to the same payment, signed before the log remembered references. */
+        if ((rc = find_earlier(w, repeated, error)) || *repeated) return rc;
+        if ((rc = record(w, plan, choose_terms(w, &(struct preview){.amount = 0}), error))) return rc;
+        rc = submit(w, &why);
+    }
     if (w->tx.bytes.len) report_outcome(&d->report, &w->tx);
     if (!rc) check_commission(w, &plan->preview, commission);
     acknowledge(w, d->report.out);
-    return rc;
+    return rc ? client_fail(error, &why) : DSDN_OK;
 }
 
 /* ---- bumping ---- */
@@ -297,6 +337,8 @@ static uint64_t take_apart(const struct outbox_entry *entry, struct wallet_plan 
         int event = dsdn_event_find(&dsdn_event_table, f.type);
         if (event == dsdn_EVENT_fee_offered) {
             (void)dsdn_decode_fee_offered(f.payload, f.payload + f.len, f.version, &offer);
+        } else if (event == dsdn_EVENT_reference_given) {
+            if (plan && f.len == sizeof plan->reference) memcpy(plan->reference, f.payload, f.len);
         } else if (plan && event >= 0 && f.len <= sizeof plan->payload) {
             plan->type = f.type;
             plan->version = f.version;
@@ -354,10 +396,14 @@ static int plan_order(struct wallet *w, struct wallet_order *order, struct walle
     const struct dsdn *a = w->a;
     int rc = wallet_resolve(state_of(w), a->key.public_key, order, error);
     if (rc) return rc;
+    if (order->request.reference && dsdn_references_remembered(state_of(w))) {
+        if ((rc = dsdn_reference_from_text(&a->key, a->follower.genesis.hash, order->request.reference, order->logged, error))) return rc;
+        w->once = order;
+    }
     if (order->request.reference) keep_untrimmed_reference(w, order);
     wallet_intent(order, w->intent);
     memcpy(w->reference, order->reference, 32);
-    if (order->amount.value || order->amount.unit == AMOUNT_ALL) rc = find_done(w, done, error); /* the other events change nothing twice */
+    if (order->amount.value || order->amount.unit == AMOUNT_ALL) rc = find_earlier(w, done, error); /* the other events change nothing twice */
     if (rc || *done) return rc;
     rc = wallet_plan(&(struct wallet_account){state_of(w), a->key.public_key, agent_now(a), a->options.gas_price}, order, plan, error);
     if (!rc) *terms = choose_terms(w, &plan->preview);
@@ -367,16 +413,32 @@ static int plan_order(struct wallet *w, struct wallet_order *order, struct walle
 static int conclude(struct wallet *w, const struct wallet_plan *plan, struct terms terms, bool repeated, const struct wallet_dialogue *d, struct dsdn_error *error)
 {
     const struct dsdn *a = w->a;
+    int rc = repeated ? DSDN_OK : carry_out(w, plan, terms, d, &repeated, error);
     dsdn_text_key(d->report.json, "repeated");
     dsdn_text_bool(d->report.json, repeated);
-    if (!repeated) return carry_out(w, plan, terms, d, error);
-    if (!dsdn_zero32(w->reference))
+    if (rc || !repeated) return rc;
+    rc = client_first_outcome(&w->use, error);
+    if (!rc && (w->once || !dsdn_zero32(w->reference)))
         agent_warn(a, "%s", TR(a, "a payment with this reference was made already; nothing more was sent"));
-    else
+    else if (!rc)
         agent_warn(a, "%s", TR(a, "an earlier command (interrupted, or with --wait soft) has done this already; nothing more was sent.  Run it once more to do it again"));
-    report_outcome(&d->report, &w->tx);
+    if (w->tx.bytes.len) report_outcome(&d->report, &w->tx);
     if (!d->dry_run) acknowledge(w, d->report.out);
-    return DSDN_OK;
+    return rc;
+}
+
+int wallet_check_home(struct dsdn *a, struct dsdn_error *error)
+{
+    char lock[AGENT_PATH_LEN], folder[AGENT_PATH_LEN];
+    int rc = client_path(a->options.home, "lock", lock, error); /* the first call that writes makes it */
+    if (!rc) rc = client_path(a->options.home, "wallet", folder, error);
+    if (rc || access(lock, F_OK) == 0 || access(folder, F_OK) == 0 || (rc = agent_begin_light(a, AGENT_READS, error))) return rc;
+    const struct dsdn_state *s = follower_state(&a->follower);
+    if (!dsdn_references_remembered(s) && agent_next(a, a->key.public_key) > 1 && access(lock, F_OK) != 0)
+        rc = dsdn_fail_at(error, DSDN_E_USAGE, folder, DSDN_NO_OFFSET,
+                          "nothing was paid: before protocol 8.0.0 only a home remembers references, and this one is new, although the key has "
+                          "signed before. Use the home that paid them, or create this folder if there is none");
+    return agent_end_light(a, rc, error);
 }
 
 int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_dialogue *d, struct preview *done, struct dsdn_error *error)

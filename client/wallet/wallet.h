@@ -1,7 +1,8 @@
 /* wallet.h: the wallet of `dsdn` (docs/reference/wallet.md).  Call these between agent_begin and agent_end.
  *
  * A request is applied at most once, however often it is interrupted and repeated: a transaction is recorded (outbox.h) before it is
- * sent, and a repetition either finds it in the log or signs with the same nonce. */
+ * sent, and a repetition either finds it in the log or signs with the same nonce.  A payment whose reference the log remembers
+ * (client/once.h) does not depend on that record, which then serves only `dsdn tx` and `dsdn bump`. */
 #ifndef DSDN_CLIENT_WALLET_WALLET_H
 #define DSDN_CLIENT_WALLET_WALLET_H
 
@@ -15,6 +16,10 @@ struct wallet_dialogue {
     /* Called after the preview.  Unless it returns OK, nothing is signed.  May be NULL. */
     int (*confirm)(struct dsdn_error *error);
 };
+
+/* wallet_check_home comes before the call for a payment with a reference.  If the log cannot remember that, it refuses a home that has
+ * never signed although its key has: another home may have paid already. */
+int wallet_check_home(struct dsdn *a, struct dsdn_error *error);
 
 /* wallet_send needs a call that writes.  *done is the preview; its amount is 0 if an earlier command has done the work. */
 int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_dialogue *dialogue, struct preview *done, struct dsdn_error *error);

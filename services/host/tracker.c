@@ -6,6 +6,7 @@
 #include "services/host/light.h"
 #include "services/host/rejections.h"
 #include "statemachine/nonces.h"
+#include "statemachine/references.h"
 #include "statemachine/system.h"
 #include "views/reasons.h"
 
@@ -29,6 +30,7 @@ struct tracked {
     bool began_light;
     bool is_held; /* it repeats a rejected one, so the state decides whether it is sent */
     bool offers; /* it begins with FeeOffered, which is left out of the result */
+    const uint8_t *reference; /* the hash in its last event, which is left out too; NULL: it has none */
     size_t len;
     uint8_t bytes[];
 };
@@ -98,6 +100,7 @@ int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline
     int rc = dsdn_bundle_next(s->bytes, &at, end, &s->bundle, error);
     if (!rc && at != end) rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the transaction");
     if (!rc) find_offer(s);
+    if (!rc && s->bundle.event_count > 1u + s->offers) s->reference = dsdn_reference_find(&s->bundle);
     s->is_held = !rc && rejections_have(t->rejections, &s->without_offer);
     if (!rc && !s->is_held) rc = start(t, s, error);
     if (rc) {
@@ -106,7 +109,7 @@ int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline
     }
     hash_of(&s->bundle, s->result.hash);
     s->result.nonce = s->bundle.nonce;
-    s->result.event_cnt = s->bundle.event_count - s->offers;
+    s->result.event_cnt = (uint32_t)(s->bundle.event_count - s->offers - (s->reference != NULL));
     *result = s->result;
     *last = s;
     return DSDN_OK;
@@ -135,6 +138,18 @@ static void set_overtaken(struct tracker_result *r)
     dsdn_fail(&r->error, DSDN_E_INCOMPLETE,
               "another transaction of this key used nonce %llu first, perhaps from an interrupted command; this one was not applied",
               (unsigned long long)r->nonce);
+}
+
+static void set_forestalled(struct tracker_result *r, uint64_t sequence)
+{
+    r->end = TRACKER_OVERTAKEN;
+    dsdn_fail(&r->error, DSDN_E_INCOMPLETE, "a transaction of this key has used the reference in batch %llu; no later one is applied",
+              (unsigned long long)sequence);
+}
+
+static bool is_turned_away(dsdn_outcome outcome)
+{
+    return DSDN_OUTCOME_CODE(outcome) == DSDN_CODE_OF_REPETITION || DSDN_OUTCOME_CODE(outcome) == DSDN_CODE_OF_OTHER_EVENTS;
 }
 
 static void set_rejected(struct tracker_result *r)
@@ -166,7 +181,8 @@ void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch)
             uint8_t hash[32];
             if (b->bundle.nonce != s->bundle.nonce || !dsdn_equal32(b->bundle.author, s->bundle.author)) continue;
             hash_of(&b->bundle, hash);
-            if (dsdn_equal32(hash, s->result.hash)) tracker_take_outcomes(&s->result, batch->outcomes + b->first_op + s->offers, b->op_cnt - s->offers);
+            if (s->reference && is_turned_away(batch->outcomes[b->first_op + b->op_cnt - 1])) continue; /* the state then ends it */
+            if (dsdn_equal32(hash, s->result.hash)) tracker_take_outcomes(&s->result, batch->outcomes + b->first_op + s->offers, s->result.event_cnt);
         }
     report_ended(t);
 }
@@ -236,8 +252,12 @@ static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state
     }
     if (response != SUBMISSION_PENDING) take_response(t, s, response, now_ms);
     if (s->result.end) return DSDN_OK;
+    struct dsdn_reference_use use;
+    const bool is_used = s->reference && dsdn_reference_use_of(state, s->bundle.author, s->reference, &use);
     const bool spent = tracker_nonce_spent(state, &s->bundle) && light_is_consistent(t->follower);
-    if (spent && may_have_missed(t, s)) {
+    if (is_used && light_is_consistent(t->follower)) {
+        set_forestalled(&s->result, use.sequence);
+    } else if (spent && may_have_missed(t, s)) {
         s->result.end = TRACKER_TIMED_OUT;
         dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "the log has used the transaction's nonce, but no peer proves its outcome; it may have been applied");
     } else if (spent) {

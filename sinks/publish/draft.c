@@ -3,6 +3,7 @@
 #include "log/array.h"
 #include "log/json_value.h"
 #include "log/kind.h"
+#include "log/reference.h"
 #include "log/transaction.h"
 #include "statemachine/ledger.h"
 
@@ -156,6 +157,7 @@ int dsdn_draft_seal(const struct dsdn_draft *d, const struct dsdn_sign_key *key,
         if (!each_place(d, e, check_place, &s)) return DSDN_E_SIGNATURE;
         rc = dsdn_batch_builder_event(builder, desc_of(d, e)->type, e->version, e->payload, e->len, error);
     }
+    if (!rc && d->reference) rc = dsdn_reference_append(builder, d->reference, error);
     return rc ? rc : dsdn_transaction_sign(builder, d->genesis, key, bundle, error);
 }
 

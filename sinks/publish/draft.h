@@ -32,6 +32,7 @@ struct dsdn_draft {
     } *events;
     uint32_t event_cnt;
     bool was_list; /* it was read from an array of events, and not from a draft */
+    const uint8_t *reference; /* the hash that dsdn_draft_seal adds after the events (log/reference.h); may be NULL */
 };
 
 /* dsdn_draft_read reads a draft; or one event, or an array of them: genesis, author, nonce and valid_until are then those

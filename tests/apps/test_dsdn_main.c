@@ -232,6 +232,7 @@ static const struct field fields[] = {
     PLAIN("follow -f", follow),
     PLAIN("yes -y", yes),
     OWN("reference", CLI_TEXT, 0, 0),
+    OWN("memo", CLI_TEXT, 0, 0),
     OWN("website", CLI_TEXT, 0, 0),
     OWN("description", CLI_TEXT, 0, 0),
     OWN("to", CLI_TEXT, 0, 0),

@@ -24,12 +24,12 @@ static struct preview preview;
 static bool dry_run;
 static int answer; /* to the question after the preview */
 
-static void open_network(void)
+static void open_network(uint8_t major)
 {
     const struct dsdn_sign_key key = key_of(VALIDATOR);
     const struct dsdn_rec_validator_entry validator = {key.public_key, {0, 100000 * TOKEN}, {(const uint8_t *)"one", 3}};
     rig_begin();
-    rent_open(&chain, (struct chain_options){.version = NEWEST_MAJOR,
+    rent_open(&chain, (struct chain_options){.version = major,
                                              .parameters = {{"clock_step_ms", NEVER_LATE}, {"gas_price_min", GAS_PRICE}},
                                              .validator_cnt = 1,
                                              .validators = &validator});
@@ -42,7 +42,15 @@ static void open_network(void)
 static int set_up(void **unused)
 {
     (void)unused;
-    open_network();
+    open_network(NEWEST_MAJOR);
+    return 0;
+}
+
+/* There the home remembers references. */
+static int set_up_7(void **unused)
+{
+    (void)unused;
+    open_network(7);
     return 0;
 }
 
@@ -775,7 +783,7 @@ static void the_tier_and_the_programs_tell_orders_apart(void **unused)
     assert_lacks(printed.json.bytes, "\"list\"");
 }
 
-static void a_record_has_a_fixed_layout_and_the_payment_its_reference(void **unused)
+static void a_record_has_a_fixed_layout_and_keeps_the_reference_to_itself(void **unused)
 {
     (void)unused;
     uint8_t expected[40] = "DSDNWTX1", reference[32];
@@ -792,7 +800,7 @@ static void a_record_has_a_fixed_layout_and_the_payment_its_reference(void **unu
     dsdn_sha256("order 7", 7, reference);
     assert_memory_equal(bytes, expected, sizeof expected);
     assert_memory_equal(bytes + 72, reference, 32);
-    assert_non_null(memmem(rig.held->bytes, rig.held->len, reference, 32));
+    assert_null(memmem(rig.held->bytes, rig.held->len, reference, 32));
     free(bytes);
     succeeds(outbox_load(&box, rig.home.text, chain.log.genesis.hash, rig_key(BOB), T0, no_error()));
     assert_int_equal(box.entries->since, 2);
@@ -842,7 +850,135 @@ static void a_month_needs_the_log_from_its_first_millisecond(void **unused)
     fails(USAGE, "does not pay", STATS(.month = "1970-02"));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+/* ---- references that the log remembers ---- */
+
+static void lose_records(void)
+{
+    const struct path dir = sub(&rig.home, "wallet");
+    char moved[sizeof dir.text + 16];
+    static unsigned cnt;
+    (void)snprintf(moved, sizeof moved, "%s.%u", dir.text, cnt++);
+    assert_true(rename(dir.text, moved) == 0 || errno == ENOENT);
+}
+
+static void the_log_remembers_a_payment_for_any_home(void **unused)
+{
+    static const char *const amounts[] = {"1", "2usd", "all"};
+    char stranger[65];
+    (void)unused;
+    memcpy(stranger, hex_of(rig_key(WORKER + 1), 64), sizeof stranger);
+    for (size_t i = 0; i < 3; i++) {
+        struct wallet_request r = {PREVIEW_PAY, stranger, amounts[i], .reference = amounts[i]};
+        rig_set_token_price(50000000);
+        succeeds(send_request(r));
+        assert_int_equal(chain_balance(&chain, BOB), preview.after);
+        const struct id id = signed_id();
+        const uint64_t left = preview.after;
+        lose_records();
+        succeeds(send_request(r));
+        assert_has(printed.json.bytes, "\"repeated\":true");
+        assert_has(printed.text, id.text);
+        r.value = "3usd";
+        fails(USAGE, "another recipient or amount", send_request(r));
+        fails(USAGE, "another recipient or amount", pay(CAROL, amounts[i], amounts[i]));
+        assert_int_equal(chain_balance(&chain, BOB), left);
+    }
+}
+
+static void only_a_memo_is_published_as_a_plain_hash(void **unused)
+{
+    uint8_t plain[32];
+    char carol[65];
+    (void)unused;
+    dsdn_sha256("order 7", 7, plain);
+    pay_in_vain(CAROL, "1", "order 7");
+    assert_null(memmem(rig.held->bytes, rig.held->len, plain, 32));
+    rig_drop();
+    rig.stalled = true;
+    memcpy(carol, hex_of(rig_key(CAROL), 64), sizeof carol);
+    fails(INCOMPLETE, "may still be applied", send_request((struct wallet_request){PREVIEW_PAY, carol, "1", .memo = "order 7"}));
+    assert_non_null(memmem(rig.held->bytes, rig.held->len, plain, 32));
+    assert_int_equal(count_records(BOB, chain.log.genesis.hash, T0 + 99 * DAY_MS), 0);
+}
+
+static void a_rejection_uses_up_a_reference(void **unused)
+{
+    (void)unused;
+    rig.meanwhile = bob_spends_most_of_it_elsewhere;
+    fails(AUTHORITY, "rejected it: BALANCE_TOO_LOW", pay(CAROL, "20", "order 7"));
+    rig_transfer(ALICE, rig_key(BOB), 50 * TOKEN);
+    lose_records();
+    fails(AUTHORITY, "BALANCE_TOO_LOW", pay(CAROL, "20", "order 7"));
+    assert_has(printed.json.bytes, "\"repeated\":true");
+    assert_int_equal(tokens_received(CAROL), 0);
+}
+
+static void a_payment_with_a_reference_is_signed_again_if_it_loses_its_nonce(void **unused)
+{
+    (void)unused;
+    rig.meanwhile = bob_uses_his_nonce_elsewhere;
+    succeeds(pay(CAROL, "1", "order 7"));
+    assert_has(printed.json.bytes, "\"repeated\":false");
+    assert_int_equal(tokens_received(CAROL), 1);
+}
+
+static void two_homes_that_pay_at_once_pay_once(void **unused)
+{
+    (void)unused;
+    pay_in_vain(DAVE, "1", NULL); /* so that the two have different nonces */
+    const struct id id = pay_in_vain(CAROL, "1", "order 7");
+    lose_records();
+    succeeds(pay(CAROL, "1", "order 7"));
+    assert_has(printed.json.bytes, "\"repeated\":true");
+    assert_has(printed.text, id.text);
+
+    pay_in_vain(CAROL, "2", "order 8");
+    fails(USAGE, "another recipient or amount", pay(DAVE, "2", "order 8"));
+    assert_true(tokens_received(CAROL) == 3 && tokens_received(DAVE) == 1);
+    succeeds(pay(DAVE, "1", "order 9"));
+    assert_int_equal(nonce_of(BOB), 4);
+}
+
+static void without_history_the_digest_tells_a_repetition(void **unused)
+{
+    char stranger[65];
+    (void)unused;
+    memcpy(stranger, hex_of(rig_key(WORKER + 1), 64), sizeof stranger);
+    struct wallet_request r = {PREVIEW_PAY, stranger, "200", .reference = "order 7"};
+    succeeds(send_request(r));
+    lose_records();
+    pruned = true;
+    succeeds(send_request(r));
+    r.value = "201";
+    fails(INCOMPLETE, "cannot be compared", send_request(r));
+    pruned = false;
+    assert_int_equal(nonce_of(BOB), 1);
+}
+
+static void records_of_protocol_7_still_count(void **unused)
+{
+    (void)unused;
+    succeeds(pay(CAROL, "1", "order 7"));
+    pay_in_vain(CAROL, "2", "order 8");
+    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL_NEWEST;
+    succeeds(pay(CAROL, "1", "order 7"));
+    succeeds(pay(CAROL, "2", "order 8"));
+    assert_has(printed.json.bytes, "\"repeated\":true");
+    assert_int_equal(tokens_received(CAROL), 3);
+}
+
+static void a_new_home_of_a_used_key_is_refused_where_the_log_forgets(void **unused)
+{
+    (void)unused;
+    succeeds(wallet_check_home(rig.client, no_error()));
+    bob_uses_his_nonce_elsewhere();
+    for (int i = 0; i < 2; i++) fails(USAGE, "this one is new", wallet_check_home(rig.client, no_error()));
+    assert_int_equal(mkdir(sub(&rig.home, "wallet").text, 0700), 0);
+    succeeds(wallet_check_home(rig.client, no_error()));
+}
+
+#define TEST(name)   cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST_7(name) {#name " under protocol 7", name, set_up_7, tear_down, NULL}
 
 int main(void)
 {
@@ -855,15 +991,17 @@ int main(void)
         TEST(all_is_not_sent_twice_either),
         TEST(a_pending_payment_is_repeated_with_its_nonce),
         TEST(another_request_does_not_take_the_nonce_of_a_pending_one),
-        TEST(an_expired_transaction_frees_its_nonce),
+        TEST_7(an_expired_transaction_frees_its_nonce),
         TEST(a_refused_transaction_frees_its_nonce),
         TEST(a_reference_is_paid_once_for_ever),
-        TEST(a_payment_that_failed_or_was_overtaken_can_be_repeated),
+        TEST_7(a_reference_is_paid_once_for_ever),
+        TEST_7(a_payment_that_failed_or_was_overtaken_can_be_repeated),
         TEST(a_delegator_is_told_if_the_commission_rose_after_the_preview),
         TEST(a_bump_offers_a_tenth_more_for_the_same_request),
+        TEST_7(a_bump_offers_a_tenth_more_for_the_same_request),
         TEST(a_price_that_was_refused_does_not_count),
         TEST(a_transaction_is_found_in_the_wallet_or_the_log),
-        TEST(records_without_a_reference_are_kept_for_thirty_days),
+        TEST_7(records_without_a_reference_are_kept_for_thirty_days),
         TEST(a_damaged_record_stops_the_wallet),
         TEST(the_terms_of_an_order_are_checked),
         TEST(an_offer_lasts_a_day_and_only_its_node_cancels_it),
@@ -873,14 +1011,22 @@ int main(void)
         TEST(an_interrupted_order_is_posted_once),
         TEST(statistics_need_a_month_that_the_log_has_reached),
         TEST(lower_feature_levels_have_no_market_and_no_bumps),
-        TEST(without_history_only_a_payment_that_was_shown_is_known),
+        TEST_7(without_history_only_a_payment_that_was_shown_is_known),
         TEST(an_outcome_that_could_not_be_printed_is_shown_again),
         TEST(only_its_own_nonce_and_request_matter_to_a_transaction),
         TEST(an_offer_expires_when_asked_or_as_late_as_the_log_allows),
         TEST(an_interrupted_order_in_usd_is_posted_once_although_the_rate_moves),
         TEST(the_tier_and_the_programs_tell_orders_apart),
-        TEST(a_record_has_a_fixed_layout_and_the_payment_its_reference),
-        TEST(a_bump_keeps_the_reference),
+        TEST_7(a_record_has_a_fixed_layout_and_keeps_the_reference_to_itself),
+        TEST_7(a_bump_keeps_the_reference),
+        TEST(the_log_remembers_a_payment_for_any_home),
+        TEST(only_a_memo_is_published_as_a_plain_hash),
+        TEST(a_rejection_uses_up_a_reference),
+        TEST(a_payment_with_a_reference_is_signed_again_if_it_loses_its_nonce),
+        TEST(two_homes_that_pay_at_once_pay_once),
+        TEST(without_history_the_digest_tells_a_repetition),
+        TEST_7(records_of_protocol_7_still_count),
+        TEST_7(a_new_home_of_a_used_key_is_refused_where_the_log_forgets),
         TEST(a_month_needs_the_log_from_its_first_millisecond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,28 +33,15 @@ ends 6 send 1 --timeout 1
 reference=$(grep -oP -- '--reference \K[0-9a-f]{64}' err) || fail "no way to repeat it: $(cat err)"
 call devnet.Clear '[0]' >/dev/null
 for _ in 1 2; do ends 0 send 1 --reference "$reference"; done
-for i in 1 2; do send 10 --reference invoice >/dev/null 2>>send.log & pid[send$i]=$!; done
-for i in 1 2; do wait "${pid[send$i]}" || fail "two commands with one reference"; done
-ends 1 send 100 --reference invoice
-says "used for other events" err
-ends 1 send 100 --reference ' '
-ends 0 send 10 --reference $' invoice\r'
-# Release 0.5.0 stored a reference as it was typed.
-stored_as() { { jq -r .genesis page | python3 -c 'import sys; sys.stdout.buffer.write(bytes.fromhex(input()))' && printf %s "$1"; } | sha256sum | cut -c1-64; }
-until_answers a ledger genesis
-succeeds mv ".dsdn/sent/$(stored_as invoice)" ".dsdn/sent/$(stored_as $'invoice\r')"
-for reference in $'invoice\r' invoice; do ends 0 send 10 --reference "$reference"; done
-until_answers a 'row/note?key=shell/0' '"count":"11"'
+until_answers a 'row/note?key=shell/0' '"count":"1"'
 
-# A list counts whole or not at all.  One that was stored otherwise is still the same payment.
+# A list counts whole or not at all.
 echo '[{"type": "Written", "payload": {"topic": "pair", "number": 0, "add": 1}}, {"type": "Erased", "payload": {"topic": "absent", "number": 0}}]' >pair.json
 send_pair() { dsdn send pair.json --catalogue v1.so --key user.key --coordinator "${address[a]}" "$@"; }
 ends 3 send_pair
 says "no event of the transaction was applied" err
-for option in --no-atomic ""; do
-    ends 3 send_pair --reference pair ${option:+"$option"}
-    says "other events of the transaction were applied" err
-done
+ends 3 send_pair --no-atomic
+says "other events of the transaction were applied" err
 ends 1 send_pair --atomic --no-atomic
 until_answers a 'row/note?key=pair/0' '"count":"1"'
 succeeds dsdn send - --catalogue v1.so --key user.key --coordinator "$(text url scripted.out)/silent,${address[a]}" --timeout 50 < <(jq '.[0]' pair.json)

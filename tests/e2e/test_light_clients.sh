@@ -77,7 +77,9 @@ for command in "status file" "verify file" "estimate file" rent "balance --json"
     light 0 a $command
 done
 light 0 a faucet
-light 0 a pay --yes "$(dsdn key 1.key)" 5
+light 0 a pay --yes "$(dsdn key 1.key)" 5 --reference first
+new_home repeater "$first"
+refuses 0 "made already" dsdn pay --yes "$(dsdn key 1.key)" 5 --reference first --home repeater
 light 0 a sync folder dsdn://backup
 light 0 b sync dsdn://backup restored
 diff -r folder restored || fail "the folder was not restored"

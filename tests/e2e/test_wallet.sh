@@ -132,6 +132,39 @@ holds '.repeated == false' dsdn pay "$bob" 16 --yes --json
 says "$(jq -r .details.transaction.id out)" stopped
 bob_has 31.00000000 || fail "bob has $(dsdn balance --owner "$bob"), not 31"
 
+# ---- the log remembers references for every home ----
+for home in second third fourth; do
+    mkdir -m 700 $home && cp alice.key $home/key
+    succeeds dsdn init --home $home --genesis genesis.json --coordinator "$http" --da "$url" --token-file token.read
+done
+holds ".repeated and .transaction.status == \"applied\"" dsdn pay --home second "$bob" 2 --reference bill-1 --yes --json
+[ ! -e second/wallet ] || fail "a repetition has signed something"
+gift() { # UNITS
+    jq -n --arg to "${key[bob]}" --arg units "$1" \
+        '{type: "Transfer", payload: {$to, amount: {asset: 0, $units}, memo_hash: null, max_fee: {asset: 0, units: "100000000"}}}' >"gift.$1"
+}
+gift 100000000 && gift 9000000000000
+hold_batches
+for home in home second; do
+    dsdn pay --home $home "$bob" 1 --reference bill-2 --yes >/dev/null 2>$home.err &
+    pid[$home]=$!
+done
+for home in third fourth; do
+    dsdn send --home $home gift.100000000 --reference gift >/dev/null 2>$home.err &
+    pid[$home]=$!
+done
+for home in home second; do until_says "signed transaction" $home.err; done
+release_batches
+for home in home second third fourth; do
+    wait "${pid[$home]}" || fail "at once, in $home: $(cat $home.err)"
+    unset "pid[$home]"
+done
+holds '.repeated and .events == 1' dsdn send --home second gift.100000000 --reference gift --json
+refuses 1 "used for other events" dsdn send --home second gift.9000000000000 --reference gift
+for home in second third; do refuses 3 BALANCE_TOO_LOW dsdn send --home $home gift.9000000000000 --reference large; done
+says "sent before" err
+bob_has 33.00000000 || fail "bob has $(dsdn balance --owner "$bob"), not 33"
+
 # ---- validators and delegation ----
 hold_batches # so that the commission rises between the preview and the delegation
 killed_once_pooled dsdn validator commission 100 --key v2.key --yes >/dev/null

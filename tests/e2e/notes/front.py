@@ -1,0 +1,52 @@
+"""A proxy in front of a ledger's sequencer, for test_send_once.sh.  The first part of a path says how it behaves.
+
+/stuck    It claims to be the sequencer, and keeps every transaction pending.
+/behind   It claims to be the standby, and passes everything on.
+/twice    It passes the first transaction on, and says that its nonce is taken.
+
+usage: front.py URL
+"""
+
+import json
+import sys
+import urllib.error
+import urllib.request
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+lies = [{"state": "refused", "code": "NONCE_TAKEN", "message": "taken", "waits": True}]
+
+
+def passed_on(path: str, body: bytes | None) -> tuple[int, bytes]:
+    try:
+        with urllib.request.urlopen(sys.argv[1] + path, body) as answer:
+            return answer.status, answer.read()
+    except urllib.error.HTTPError as refusal:
+        return refusal.code, refusal.read()
+
+
+def answer_to(role: str, path: str, body: bytes | None) -> tuple[int, bytes]:
+    submits = path.startswith("/transactions")
+    if role == "stuck" and submits:
+        return 200, b'{"state": "pending"}\n'
+    status, text = passed_on(path, body)
+    if role == "twice" and submits and lies:
+        return 200, json.dumps(lies.pop()).encode()
+    if role == "behind" and path == "/ledger":
+        return status, json.dumps(json.loads(text) | {"no_preconfirmations": "NOT_SEQUENCER"}).encode()
+    return status, text
+
+
+class Handler(BaseHTTPRequestHandler):
+    def answer(self) -> None:
+        _, role, path = self.path.split("/", 2)
+        status, text = answer_to(role, "/" + path, self.rfile.read(int(self.headers.get("Content-Length", 0))) or None)
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(text)
+
+    do_GET = do_POST = answer  # noqa: N815
+
+
+server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+print(json.dumps({"url": f"http://127.0.0.1:{server.server_port}"}, separators=(",", ":")), flush=True)
+server.serve_forever()
