@@ -8,8 +8,9 @@
 #include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <strings.h>
 
-enum { KEY, COUNT, ABOVE, PROOF }; /* parameters of the route */
+enum { KEY, COUNT, ABOVE }; /* parameters of the route */
 enum { WORKER_LEN = 16, PROOF_AT_UNTIL = WORKER_LEN, PROOF_AT_SIGNATURE = PROOF_AT_UNTIL + 8 };
 enum { PROOF_LEN = PROOF_AT_SIGNATURE + DSDN_SIGNATURE_LEN, COUNT_MAX = 16384, PROOF_MS_MAX = 3600000 };
 enum { SETS = 512, WAYS = 8 };
@@ -204,24 +205,29 @@ static bool is_current(const struct ledger *l, uint64_t until_ms)
     return until_ms >= now_ms && until_ms - now_ms <= PROOF_MS_MAX;
 }
 
-static bool read_proof(const char *text, uint8_t proof[PROOF_LEN])
+/* It is not in the URL, because proxies log that. */
+static bool read_proof(const struct dsdn_request *r, uint8_t proof[PROOF_LEN])
 {
+    static const char scheme[] = "Bearer ";
+    const char *text = dsdn_request_header(r, "Authorization");
     size_t len = 0;
+    if (!text || strncasecmp(text, scheme, strlen(scheme)) != 0) return false;
+    text += strlen(scheme);
     return !sodium_hex2bin(proof, PROOF_LEN, text, strlen(text), nullptr, &len, nullptr) && len == PROOF_LEN;
 }
 
 static void serve_with_proof(struct ledger *l, struct dsdn_request *r)
 {
     const enum dsdn_publisher_state state = serve_publisher_state(&l->seq);
-    const uint64_t cnt = r->values[COUNT].given ? r->values[COUNT].number : 1;
+    const uint64_t cnt = r->values[COUNT].number;
     uint8_t proof[PROOF_LEN];
     if (!cnt || cnt > COUNT_MAX)
         dsdn_answer_error(r, 400, "PARAMETER", "count must be 1 to 16384");
     else if (r->values[ABOVE].number > ABOVE_MAX)
         dsdn_answer_error(r, 400, "PARAMETER", "above must be below 2^63");
-    else if (!read_proof(r->values[PROOF].text, proof))
+    else if (!read_proof(r, proof))
         dsdn_answer_error(r, 400, "PARAMETER",
-                          "proof must be 176 hex digits: a worker, a time and a signature");
+                          "count needs the header Authorization, with Bearer and a proof of 176 hex digits");
     else if (!l->seq.host.has_state)
         dsdn_answer_error(r, 503, "CATCHING_UP", "the server is still reading the log");
     else if (!serve_takes_bundles(&l->seq))
@@ -236,10 +242,8 @@ static void serve_with_proof(struct ledger *l, struct dsdn_request *r)
 
 void ledger_serve_nonces(void *self, struct dsdn_request *r)
 {
-    if (r->values[PROOF].given)
+    if (r->values[COUNT].given || r->values[ABOVE].given)
         serve_with_proof(self, r);
-    else if (r->values[COUNT].given || r->values[ABOVE].given)
-        dsdn_answer_error(r, 400, "PARAMETER", "count and above need a proof");
     else
         serve_nonce(self, r);
 }

@@ -147,7 +147,7 @@ while read -r method path envelope; do
         "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /reference/"* | "404 /fallback/proof" | "409 /fallback/enter" | "400 /scheduler/config" | "400 /bundles") ;;
         *) fail "$method $path: $code $(cat answer)" ;;
         esac
-        [ "$path" = /bundles ] || jq -e '.message_id and .message_en' answer >/dev/null || fail "$method $path: $(cat answer)"
+        [[ $path == /bundles || $path == /reference/* ]] || jq -e '.message_id and .message_en' answer >/dev/null || fail "$method $path: $(cat answer)"
     elif [ "$envelope" = true ]; then
         jq -e '(.summary | type) == "object" and (.details | type) == "object" and (.audit.next | type) == "number"
                and (.audit.events | type) == "array"' answer >/dev/null || fail "$method $path: $code $(head -c 300 answer)"

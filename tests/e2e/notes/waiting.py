@@ -25,9 +25,9 @@ def signed(nonce, topic="a", **terms):
     return ledger.sign(key, {"type": "Written", "payload": {"topic": topic, "number": 0, "add": 1}}, nonce=nonce, **terms).bytes
 
 
-def request(path, body=None):
+def request(path, body=None, **headers):
     try:
-        return urllib.request.urlopen(url + path, body, timeout=patience)
+        return urllib.request.urlopen(urllib.request.Request(url + path, body, headers), timeout=patience)
     except urllib.error.HTTPError as response:
         return response
 
@@ -164,11 +164,12 @@ def overlapping():
     says(opened, *["final"] * 7)
 
 
-def nonces(worker, query="", signer=None, lasts_ms=60000):
+def nonces(worker, query="count=1", signer=None, lasts_ms=60000):
     state = json.load(request("/ledger"))
     claim = bytes([worker] * 16) + (state["now_ms"] + lasts_ms).to_bytes(8, "little")
     digest = hashlib.sha256(b"\x0ddsdn/nonces/1" + bytes.fromhex(state["genesis"]) + claim).digest()
-    answer = json.load(request(f"/nonce/{key.public_key}?{query}&proof={(claim + (signer or key).sign(digest)).hex()}"))
+    proof = claim + (signer or key).sign(digest)
+    answer = json.load(request(f"/nonce/{key.public_key}?{query}", Authorization=f"Bearer {proof.hex()}"))
     return answer.get("code") or (answer["first"], answer["shared"])
 
 
@@ -178,10 +179,10 @@ def shared_key():
         "EXPIRED",
         "EXPIRED",
     ]
-    assert [nonces(1, query) for query in ("count=0", "count=16385", f"above={2**63}")] == ["PARAMETER"] * 3
-    for query in "proof=00", "proof=" + "0" * 178, "proof=" + "x" * 176, "count=1":
-        assert json.load(request(f"/nonce/{key.public_key}?{query}"))["code"] == "PARAMETER", query
-    assert [nonces(1, "count=2"), nonces(1, "above=299")] == [(208, False), (300, False)]
+    assert [nonces(1, query) for query in ("count=0", "count=16385", f"count=1&above={2**63}")] == ["PARAMETER"] * 3
+    for header in "Bearer 00", "Bearer " + "0" * 178, "Bearer " + "x" * 176, "Basic " + "0" * 176, "":
+        assert json.load(request(f"/nonce/{key.public_key}?count=1", Authorization=header))["code"] == "PARAMETER", header
+    assert [nonces(1, "count=2"), nonces(1, "count=1&above=299")] == [(208, False), (300, False)]
     assert "shared" not in Response(signed(208) + signed(209) + signed(300) + signed(301)).head
 
     late, many = signed(334), b"".join(map(signed, range(335, 435)))
