@@ -294,6 +294,16 @@ static void play_storm(void)
     }
 }
 
+/* Without preconfirmations, the next sync is often the pool's. */
+static void fail_next_syncs(void)
+{
+    for (int i = 0; i < 4; i++) {
+        set_fault(&(struct fault){.kind = FAULT_FAILED_SYNC}, true);
+        network.coordinator->machine->syncs_until_error = 1;
+        demand_progress();
+    }
+}
+
 /* Returns the host that gives a preconfirmation, right after it has. */
 static uint32_t await_promising_host(void)
 {
@@ -384,6 +394,7 @@ SCENARIO(ledger_faults, 32)
     begin(seed, seed % 4 ? 2 : 1, nullptr);
     play_storm();
     demand_progress();
+    if (!world.gives_promises) fail_next_syncs();
     if (network.daemon_cnt > 1 && sim_chance(50)) restore_sequencer();
     if (network.daemon_cnt > 1 && sim_chance(50))
         lose_nodes((enum victims)sim_random(VICTIM_BOTH + 1), any_dead_node(), 5 * MINUTE);
@@ -436,6 +447,27 @@ SCENARIO(ledger_broke_standby, 1)
     demand_progress();
     demand_promises();
     SIM_CHECK(!takeovers_begun(1), "a standby that cannot post has begun a takeover");
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
+static void check_copied(struct machine *, const struct dsdn_view *blobs, uint32_t cnt,
+                         struct celestia_fate *)
+{
+    struct dsdn_header header;
+    struct dsdn_journal_batch copy;
+    SIM_CHECK(
+        !dsdn_header_decode(blobs[cnt - 1].bytes, blobs[cnt - 1].len, &header, nullptr) &&
+            dsdn_batch_journal_find(ledger_journal(ledger_of(network.daemons[1])), header.sequence, &copy) &&
+            copy.is_closed,
+        "a batch is posted before the standby has it");
+}
+
+/* A restored sequencer would find such a batch nowhere while it is in a mempool. */
+SCENARIO(ledger_copies_before_posting, 1)
+{
+    begin(seed, 2, nullptr);
+    celestia.on_post = check_copied;
+    pass(2 * MINUTE);
     SIM_CHECK(!finish(), "a preconfirmation has lapsed");
 }
 
