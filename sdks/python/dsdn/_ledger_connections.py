@@ -241,12 +241,13 @@ class Connections:
             raise
         return _Wire(connection.sock)
 
-    def request(self, url: str, body: bytes | None, timeout_s: float) -> Exchange:
+    def request(self, url: str, body: bytes | None, timeout_s: float, authorization: str | None = None) -> Exchange:
         """A POST if it has a body, and otherwise a GET."""
         if not (parts := _URL.fullmatch(url)):
             raise http.client.InvalidURL(f"{url!r} is no URL of HTTP")
         route = self._routes.get(parts[1]) or self._routes.setdefault(parts[1], _Route(parts[1]))
         head = f"{'POST' if body else 'GET'} {route.prefix}{parts[2]} HTTP/1.1\r\n{route.headers}"
+        head += f"Authorization: {authorization}\r\n" if authorization else ""
         head += f"Content-Type: application/octet-stream\r\nContent-Length: {len(body)}\r\n\r\n" if body else "\r\n"
         wire = route.take_kept() or self._dial(route, timeout_s)
         try:
@@ -257,13 +258,14 @@ class Connections:
             raise
         return Exchange(wire, route.kept)
 
-    def open(self, url: str, body: bytes | None, timeout_s: float) -> Response:
-        """Gives the response, whatever its status. A GET follows redirections."""
+    def get(self, url: str, timeout_s: float, authorization: str | None = None) -> Response:
+        """Gives the response, whatever its status. It follows redirections, but does not pass the authorization on."""
         for _ in range(_REDIRECTIONS_MAX):
-            response = self.request(url, body, timeout_s).response()
-            if body or response.status not in _REDIRECTS or "location" not in response.headers:
+            response = self.request(url, None, timeout_s, authorization).response()
+            if response.status not in _REDIRECTS or "location" not in response.headers:
                 return response
             response.close()
+            authorization = None
             url = urljoin(url, quote(response.headers["location"], punctuation, "latin-1")).partition("#")[0]
         raise http.client.HTTPException(f"it redirects more than {_REDIRECTIONS_MAX} times")
 

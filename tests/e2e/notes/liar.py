@@ -75,7 +75,7 @@ class Handler(BaseHTTPRequestHandler):
         global reads
         _, case, route, *_ = self.path.split("?")[0].split("/")
         event = {"name": "E", "type": 1, "version": 1, "fields": []}
-        answer = self.stamp() | {"events": [event], "codes": [], "nonce": 0, "sequencer": sequencer.public_key, "epoch": 1}
+        answer = self.stamp() | {"events": [event], "codes": [], "first": 1, "nonce": 0, "sequencer": sequencer.public_key, "epoch": 1}
         answer |= {"reference": {"type": 0x3A, "version": 1}} | KEPT | LATER.get(case, {})
         if case == "vector":
             answer |= about_vector(VECTORS["valid"][int(route)])
