@@ -142,7 +142,7 @@ static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_buil
                   struct dsdn_error *error)
 {
     struct own_event e;
-    if (ledger_upgrade_due(self, s)) return ledger_upgrade_add(self, builder, error);
+    if (ledger_upgrade_due(self, s)) return ledger_upgrade_add(self, s, builder, error);
     if (!find_event(self, s, &e)) return DSDN_OK;
     int rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
     if (!rc) rc = dsdn_batch_builder_event(builder, e.type, 1, e.payload, e.len, error);

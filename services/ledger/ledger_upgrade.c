@@ -33,27 +33,6 @@ size_t ledger_upgrade_room(void *self, const struct dsdn_state *s)
     return DSDN_LEDGER_BUNDLE_MAX + (ledger_upgrade_due(l, s) ? l->seq.catalogue->rules->module.len : 0);
 }
 
-static bool becomes_strict(const struct ledger *l)
-{
-    const struct dsdn_engine *e = dsdn_follow_engine(l->seq.follow);
-    return l->seq.catalogue->strict_since &&
-           !dsdn_is_strict(dsdn_engine_rules(e), dsdn_head(dsdn_engine_state(e))->version);
-}
-
-int ledger_upgrade_add(const struct ledger *l, struct dsdn_batch_builder *builder, struct dsdn_error *error)
-{
-    struct dsdn_buffer payload = {0};
-    int rc = dsdn_rules_encode(l->seq.catalogue, &payload, error);
-    if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
-    if (!rc && becomes_strict(l))
-        rc = dsdn_batch_builder_event(builder, DSDN_TYPE_STRICT_ANNOUNCED, 1, (const uint8_t[]){0}, 1, error);
-    if (!rc)
-        rc = dsdn_batch_builder_event(builder, DSDN_TYPE_RULES_PUBLISHED, 1, payload.bytes,
-                                      (uint32_t)payload.len, error);
-    dsdn_buffer_free(&payload);
-    return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
-}
-
 static int keep_values(const char *owner, const char *member, const char *older_doc, const char *newer_doc,
                        struct dsdn_error *error)
 {
@@ -113,6 +92,29 @@ int ledger_upgrade_check(struct ledger *l, struct dsdn_error *error)
     if (dsdn_rules_find(s, DSDN_RULES_NUMBER(l->seq.catalogue->version), &record))
         return dsdn_rules_match(l->seq.catalogue, &record, error);
     return ledger_upgrade_due(l, s) ? check_publishing(l, s, error) : DSDN_OK;
+}
+
+static bool becomes_strict(const struct ledger *l)
+{
+    const struct dsdn_engine *e = dsdn_follow_engine(l->seq.follow);
+    return l->seq.catalogue->strict_since &&
+           !dsdn_is_strict(dsdn_engine_rules(e), dsdn_head(dsdn_engine_state(e))->version);
+}
+
+int ledger_upgrade_add(struct ledger *l, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
+                       struct dsdn_error *error)
+{
+    struct dsdn_buffer payload = {0};
+    int rc = check_publishing(l, s, error); /* the state may have come after this tick's check */
+    if (!rc) rc = dsdn_rules_encode(l->seq.catalogue, &payload, error);
+    if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
+    if (!rc && becomes_strict(l))
+        rc = dsdn_batch_builder_event(builder, DSDN_TYPE_STRICT_ANNOUNCED, 1, (const uint8_t[]){0}, 1, error);
+    if (!rc)
+        rc = dsdn_batch_builder_event(builder, DSDN_TYPE_RULES_PUBLISHED, 1, payload.bytes,
+                                      (uint32_t)payload.len, error);
+    dsdn_buffer_free(&payload);
+    return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
 }
 
 /* ---- trying the migrations ---- */

@@ -18,7 +18,9 @@ bool ledger_upgrade_due(const struct ledger *l, const struct dsdn_state *s);
 bool ledger_upgrade_hides_rules(const struct ledger *l, const struct dsdn_engine *e);
 /* The most bytes of the sequencer's bundle after this state. */
 size_t ledger_upgrade_room(void *self, const struct dsdn_state *s);
-int ledger_upgrade_add(const struct ledger *l, struct dsdn_batch_builder *builder, struct dsdn_error *error);
+/* Fails as ledger_upgrade_check does. */
+int ledger_upgrade_add(struct ledger *l, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
+                       struct dsdn_error *error);
 
 /* Fails if the module cannot run the ledger's newest rules, or cannot be published. */
 int ledger_upgrade_check(struct ledger *l, struct dsdn_error *error);

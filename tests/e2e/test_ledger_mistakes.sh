@@ -125,6 +125,7 @@ check_undo() {
     ends 0 replay inspect "$data" --where "code == UNDONE" --format ndjson
     holds -s 'map(.type) == ["Paid", "Joined", "Atomic"]'
     send 0 "$(joined 3), $(paid 1 3 5), $(event Pledged '"member": 1, "parts": 5')" --atomic
+    saving_batch=$((batch + 1)) # the sequencer may make it before the next transaction comes
     send 0 "$(joined 4)"
     ends 0 replay why "$data" --table member --key 1 --state "$data.index"
     holds -s 'map(.row.cash) == ["1000", "995", "796"]'
@@ -139,10 +140,10 @@ check_books() {
     ends 0 replay statement "$data" --genesis "$data.json" --account member.saved:1 --format text
     grep -qE 'saving +\+1\.99 +1\.99 +member\.cash:1$' out || fail "the savings: $(cat out)"
     refuses 2 "no such row" dsdn-replay statement "$data" --genesis "$data.json" --account member:9 --catalogue "$module"
-    ends 0 replay report "$data" --genesis "$data.json" --from "seq:$batch" --json
+    ends 0 replay report "$data" --genesis "$data.json" --from "seq:$saving_batch" --json
     holds '(.books.balances | sort_by(.name) | map([.opening, .closing])) == [["3000", "3801"], ["0", "199"]] and
            (.books.flows | map(.units) | sort) == ["1000", "199"] and (.run.invariants | map([.name, .holds])) == [["movements", true], ["luck", true]]'
-    ends 0 replay export "$data" --genesis "$data.json" --from "seq:$batch" --format sqlite -o "$data.db"
+    ends 0 replay export "$data" --genesis "$data.json" --from "seq:$saving_batch" --format sqlite -o "$data.db"
     ends 0 python3 -c 'import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute(sys.argv[2]))' "$data.db" \
         "SELECT reason, tokens FROM movements WHERE to_owner = '1' ORDER BY id"
     says "('opening', '9.95') ('transfer', '1.99')"
