@@ -1,5 +1,6 @@
 #!/bin/bash
 # A ledger answers a repeated transaction alike on its standby, after a crash and from a rebuilt index.  With a quorum, "never" waits for the fork window.
+# Waiting strangers leave room for a priority key.
 # Usage: test_ledger_outcomes.sh BIN
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -25,8 +26,9 @@ stop b
 asks grow a 10
 await test -e a/log/final || fail "no restart point is saved"
 stop a -KILL
-start a --idle 3600000
+start a --idle 3600000 --priority-key "$(new_key app)"
 asks again a
+asks crowd a
 ! file_has "indexing the outcomes" a.log || fail "the index is behind the restart point"
 
 stop a

@@ -5,6 +5,7 @@ import hashlib
 import http.client
 import json
 import os
+import resource
 import signal
 import sys
 import time
@@ -259,6 +260,22 @@ def again():
         assert found.status == 404 if has_not_run else json.load(found)["sequence"] == line["sequence"]
 
 
+def crowd():
+    """Strangers take all the room that they can get."""
+    global key
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    body, strangers = signed(1), []
+    with no_blocks():
+        while not (last := Response(body)).head["lines"]:
+            strangers.append(last)
+        says(last, "pending TOO_MANY_WAITING")
+        key = Key(Path("app.key").read_text().strip())
+        own = Response(signed(1))
+        assert own.head["lines"] == 0 and 0 < len(strangers) <= 1024
+    for response in own, *strangers:
+        says(response, "final")
+
+
 def standby():
     again()
     says(Response(signed(1)), "refused NO_AUTHORITY")
@@ -300,4 +317,4 @@ def quorum():
     says(Response(signed(1, reference="x") + signed(1, "other", reference="x"), "timeout=0&wait=final"), "pending", "pending")
 
 
-{"first": first, "again": again, "standby": standby, "grow": grow, "quorum": quorum}[sys.argv[1]]()
+{"first": first, "again": again, "standby": standby, "crowd": crowd, "grow": grow, "quorum": quorum}[sys.argv[1]]()
