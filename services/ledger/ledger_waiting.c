@@ -289,14 +289,15 @@ void ledger_waiting_turn(struct ledger *l)
     for (const struct waiting_place *at = all->open.first; at; at = at->next) wake(at->owner);
 }
 
-/* Without priority, all responses together get about a thousand late passes a second. */
+/* Without priority, the late passes of all responses together get a bounded share of the time. */
 void ledger_waiting_preconfirmed(struct ledger *l)
 {
     struct ledger_waiting *all = &l->waiting;
     waiting_end_lingering(all);
+    const uint64_t crowd_ms = all->open.cnt + all->waiter_cnt / RESPONSE_WAITERS;
     for (const struct waiting_place *at = all->open.first; at; at = at->next) {
         struct waiting_request *s = at->owner;
-        const uint64_t due_ms = s->passed_ms + LATE_PASS_MS + (s->has_priority ? 0 : all->open.cnt);
+        const uint64_t due_ms = s->passed_ms + LATE_PASS_MS + (s->has_priority ? 0 : crowd_ms);
         const bool is_sooner = s->has_late && due_ms < s->wake_ms;
         if (is_sooner) s->wake_ms = due_ms;
         if (is_sooner || has_early_news(s)) dsdn_request_more(s->request);
