@@ -16,7 +16,9 @@ import {overSocket} from './sockets.js';
 /** @typedef {Uint8Array<ArrayBuffer>} Body With one, the request is a POST. */
 
 const REDIRECTIONS = [301, 302, 303, 307, 308];
-const isNode = globalThis.navigator?.userAgent?.startsWith('Node.js'); // other runtimes imitate only parts of its sockets
+
+/** Null unless this is Node.  Other runtimes imitate only parts of its sockets.  @type {any} */
+const nodeHttp = globalThis.navigator?.userAgent?.startsWith('Node.js') ? process.getBuiltinModule('node:http') : null;
 
 /** @param {string} url @param {Body} [body] @returns {Exchange} */
 function overFetch(url, body) {
@@ -34,7 +36,7 @@ function overFetch(url, body) {
 
 /** @param {string} url @param {Body} [body] @returns {Exchange} */
 export function request(url, body) {
-  if (!isNode || /** @type {any} */ (process.getBuiltinModule('node:http').globalAgent).options?.proxyEnv) return overFetch(url, body);
+  if (!nodeHttp || nodeHttp.globalAgent.options?.proxyEnv) return overFetch(url, body);
   let exchange = overSocket(new URL(url), body);
   const reply = exchange.reply.then((first) => {
     if (!REDIRECTIONS.includes(first.status)) return first;
