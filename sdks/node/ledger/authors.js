@@ -1,6 +1,6 @@
 // authors.js: gets each key's nonces, and signs with them.
 //
-// The sequencer hands out nonces (POST /nonce/KEY), so that workers with one key never sign with the same.  That costs a round trip, so
+// The sequencer hands out nonces, so that workers with one key never sign with the same.  That costs a round trip, so
 // `send` counts on by itself for a little after each answer that does not call the key shared.  Nobody asks ahead, because the sequencer
 // holds back much higher nonces while it waits for one that it has handed out.
 
@@ -38,7 +38,7 @@ export class Author {
   generation = 0;
   /** @type {Wish[]} The first ones are being asked for. */
   wishes = [];
-  /** @type {{body: Uint8Array<ArrayBuffer>, renewAt: number} | null} It proves to the sequencer that this client has the key. */
+  /** @type {{proof: string, renewAt: number} | null} It proves to the sequencer that this client has the key. */
   permit = null;
   /** @type {Promise<Uint8Array> | null} Of its references. */
   secret = null;
@@ -133,13 +133,13 @@ export class Authors {
     }
   }
 
-  /** A standby hands out nothing, and neither does a proxy that passes only some requests.  Then the highest nonce has to do.
+  /** Only a current sequencer hands out nonces.  Otherwise the highest nonce has to do.
    * @param {Author} author @param {Wish} wish @param {number} count @returns {Promise<{first: number, shared: boolean}>} */
   async #ask(author, {key, since}, count) {
-    const servers = this.#servers, path = `/nonce/${author.publicKey}`, body = await this.#permitOf(author, key);
+    const servers = this.#servers, path = `/nonce/${author.publicKey}`, authorization = `Bearer ${await this.#permitOf(author, key)}`;
     for (let turn = 0; turn < 2 && await servers.findSequencer(since); turn++) {
       try {
-        const answer = await servers.ask(path, {count: String(count), above: String(author.nonce)}, {anyAge: true, since, body});
+        const answer = await servers.ask(path, {count: String(count), above: String(author.nonce)}, {anyAge: true, since, authorization});
         if (Number.isSafeInteger(answer.first)) return answer;
         break;
       } catch (/** @type {any} */ failure) {
@@ -155,11 +155,11 @@ export class Authors {
   /** @param {Author} author @param {api.Signer} key */
   async #permitOf(author, key) {
     const {nowMs} = this.#servers;
-    if (author.permit && nowMs < author.permit.renewAt) return author.permit.body;
+    if (author.permit && nowMs < author.permit.renewAt) return author.permit.proof;
     const terms = join([this.#worker ??= randomBytes(16), integer(Math.floor(nowMs + PERMIT_MS), 'the time', {width: 8})]);
-    const body = join([terms, await signatureOf(key, await hashPermit(fromHex(this.#genesis), terms))]);
-    author.permit = {body, renewAt: nowMs + PERMIT_MS / 2};
-    return body;
+    const proof = toHex(terms) + toHex(await signatureOf(key, await hashPermit(fromHex(this.#genesis), terms)));
+    author.permit = {proof, renewAt: nowMs + PERMIT_MS / 2};
+    return proof;
   }
 
   /** @param {Author} author @param {Draft} draft @param {number} nonce @param {number} validUntil */

@@ -104,7 +104,7 @@ export class Link {
     let url = preconfirm ? `${this.#route}&preconfirm=true` : this.#route;
     if (joins?.head) url += `&join=${encodeURIComponent(joins.head.join)}`;
     if (joins?.head?.skipped !== undefined) url += `&number=${++this.#number}${this.isIdle ? '' : `&after=${this.#number - 1}`}`;
-    const exchange = request(url, join(transactions.map(({bytes}) => bytes)));
+    const exchange = request(url, {body: join(transactions.map(({bytes}) => bytes))});
     /** @type {Post} */
     const post = {transactions, ids: new Set(transactions.map(({id}) => id)), joins, exchange, head: null, onJudged};
     const timer = setTimeout(exchange.cut, Math.min(this.#servers.attemptMs, ANSWERS_SILENT_MS), 'no answer came in time');

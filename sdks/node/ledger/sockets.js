@@ -3,7 +3,7 @@
 // At a thousand preconfirmations a second there is a request for almost each.  `fetch` would then take most of the client's CPU time, and
 // node:http more than signing and verifying.  A connection has one request at a time, and is used again only after a whole response.
 
-/** @import {Body, Exchange, Reply} from './transport.js' */
+/** @import {Content, Exchange, Reply} from './transport.js' */
 
 const IDLE_MS = 30000;
 const HEAD_MAX = 1 << 16; // bytes of a response's head, or between two chunks
@@ -233,10 +233,11 @@ class Connection {
   }
 }
 
-/** @param {URL} url @param {Body} [body] @returns {Exchange} */
-export function overSocket(url, body) {
-  const length = body ? `Content-Length: ${body.length}\r\n` : ''; // some firewalls refuse a request without a User-Agent
-  const head = `${body ? 'POST' : 'GET'} ${url.pathname}${url.search} HTTP/1.1\r\nHost: ${url.host}\r\nUser-Agent: dsdn-ledger-js\r\n${length}\r\n`;
+/** Some firewalls refuse a request without a User-Agent.  @param {URL} url @param {Content} content @returns {Exchange} */
+export function overSocket(url, {body, authorization}) {
+  let head = `${body ? 'POST' : 'GET'} ${url.pathname}${url.search} HTTP/1.1\r\nHost: ${url.host}\r\nUser-Agent: dsdn-ledger-js\r\n`;
+  if (authorization) head += `Authorization: ${authorization}\r\n`;
+  head += body ? `Content-Length: ${body.length}\r\n\r\n` : '\r\n';
   const bytes = Buffer.allocUnsafe(head.length + (body?.length ?? 0));
   bytes.write(head, 'latin1');
   if (body) bytes.set(body, head.length);

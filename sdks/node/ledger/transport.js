@@ -13,17 +13,18 @@ import {overSocket} from './sockets.js';
 /** `cut` fails whatever still waits.  It leaves a connection alone that has served its request.
  * @typedef {{reply: Promise<Reply>, cut: (reason?: string) => void}} Exchange */
 
-/** @typedef {Uint8Array<ArrayBuffer>} Body With one, the request is a POST. */
+/** With a body, the request is a POST.  @typedef {{body?: Uint8Array<ArrayBuffer>, authorization?: string}} Content */
 
 const REDIRECTIONS = [301, 302, 303, 307, 308];
 
 /** Null unless this is Node.  Other runtimes imitate only parts of its sockets.  @type {any} */
 const nodeHttp = globalThis.navigator?.userAgent?.startsWith('Node.js') ? process.getBuiltinModule('node:http') : null;
 
-/** @param {string} url @param {Body} [body] @returns {Exchange} */
-function overFetch(url, body) {
+/** @param {string} url @param {Content} content @returns {Exchange} */
+function overFetch(url, {body, authorization}) {
   const controller = new AbortController();
-  const reply = fetch(url, {method: body ? 'POST' : 'GET', body, signal: controller.signal}).then(({status, ok, headers, body: stream}) => {
+  const options = {method: body ? 'POST' : 'GET', body, headers: authorization ? {authorization} : undefined, signal: controller.signal};
+  const reply = fetch(url, options).then(({status, ok, headers, body: stream}) => {
     const reader = stream?.getReader(), decoder = new TextDecoder();
     const read = async () => {
       const bytes = (await reader?.read())?.value;
@@ -34,14 +35,14 @@ function overFetch(url, body) {
   return {reply, cut: (reason) => controller.abort(new Error(reason))};
 }
 
-/** @param {string} url @param {Body} [body] @returns {Exchange} */
-export function request(url, body) {
-  if (!nodeHttp || nodeHttp.globalAgent.options?.proxyEnv) return overFetch(url, body);
-  let exchange = overSocket(new URL(url), body);
+/** @param {string} url @param {Content} [content] @returns {Exchange} */
+export function request(url, content = {}) {
+  if (!nodeHttp || nodeHttp.globalAgent.options?.proxyEnv) return overFetch(url, content);
+  let exchange = overSocket(new URL(url), content);
   const reply = exchange.reply.then((first) => {
     if (!REDIRECTIONS.includes(first.status)) return first;
     exchange.cut();
-    return (exchange = overFetch(url, body)).reply;
+    return (exchange = overFetch(url, content)).reply;
   });
   return {reply, cut: (reason) => exchange.cut(reason)};
 }

@@ -93,8 +93,6 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self):
         case, body = self.path.split("/")[1], self.rfile.read(int(self.headers["Content-Length"]))
-        if "/nonce/" in self.path:
-            return self.answer(200, [{"first": 1, "shared": False}])
         id = id_of(body)
         head = self.stamp() | {"type": "head", "join": "token", "joined": False, "judged": 1, "lines": 1}
         early = KEPT | {"id": id, "state": "preconfirmed", "waits": True, "preconfirmation": preconfirmation(case, id)}
