@@ -75,8 +75,12 @@ int ledger_start(struct ledger_servers *s, struct ledger_server *to, const struc
     to->wanted = request->wanted;
     to->silent_ms = request->silent_ms;
     const bool is_post = request->body.bytes;
-    const struct dsdn_http_request http = {
-        .url = url, .body = request->body, .timeout_ms = PATIENCE_MAX_MS, .get = !is_post, .once = is_post};
+    const struct dsdn_http_request http = {.url = url,
+                                           .authorization = request->authorization,
+                                           .body = request->body,
+                                           .timeout_ms = PATIENCE_MAX_MS,
+                                           .get = !is_post,
+                                           .once = is_post};
     return dsdn_http_start(s->http, &http, &to->call, error);
 }
 
@@ -204,12 +208,14 @@ static int choose_server(struct ledger_servers *s, struct dsdn_error *error)
     return rc || best ? rc : dsdn_fail(error, DSDN_E_IO, "%s", last.message);
 }
 
-static int ask_chosen(struct ledger_servers *s, const char *path, struct dsdn_error *error)
+int ledger_ask_once(struct ledger_servers *s, const char *path, const char *authorization,
+                    struct dsdn_error *error)
 {
     struct ledger_server *from = NULL;
-    int rc = ledger_start(
-        s, s->chosen, &(struct ledger_call){path, .silent_ms = s->cnt > 1 ? s->patience_ms : PATIENCE_MAX_MS},
-        error);
+    int rc = ledger_start(s, s->chosen,
+                          &(struct ledger_call){path, .authorization = authorization,
+                                                .silent_ms = s->cnt > 1 ? s->patience_ms : PATIENCE_MAX_MS},
+                          error);
     while (!rc && !from) rc = ledger_await(s, &from, error);
     ledger_abandon(s);
     return from && is_unavailable(s) ? response_error(&s->response, error) : rc;
@@ -223,7 +229,7 @@ int ledger_ask(struct ledger_servers *s, const char *route, const char *name, st
         const uint64_t begun_ms = clock_ticks();
         if (s->cnt == 1) s->chosen = s->list;
         int rc = s->chosen ? DSDN_OK : choose_server(s, error);
-        if (!rc) rc = ask_chosen(s, path, error);
+        if (!rc) rc = ledger_ask_once(s, path, NULL, error);
         if (!rc) s->patience_ms = LEDGER_PATIENCE_MS;
         if (rc != DSDN_E_IO) return rc;
         s->chosen = NULL;

@@ -20,6 +20,7 @@ struct ledger_call {
     struct dsdn_view body;     /* without bytes: GET.  It must live until the request ends. */
     struct wanted_line wanted; /* without a member: the response is one JSON value */
     uint32_t silent_ms;        /* it fails when the server has been silent for so long */
+    const char *authorization; /* a whole header line, or NULL */
 };
 
 struct ledger_server {
@@ -58,6 +59,9 @@ void ledger_servers_end(struct ledger_servers *s);
 /* Requests ROUTE followed by NAME from the best server, and repeats that while the servers restart or are
  * busy.  No request may be under way. */
 int ledger_ask(struct ledger_servers *s, const char *route, const char *name, struct dsdn_error *error);
+/* One attempt at the server that ledger_ask has just used. */
+int ledger_ask_once(struct ledger_servers *s, const char *path, const char *authorization,
+                    struct dsdn_error *error);
 
 /* ---- requests side by side ---- */
 

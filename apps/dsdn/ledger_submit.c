@@ -8,6 +8,7 @@
  * which of them is silent, gets nothing through, or takes over. */
 #include "apps/dsdn/ledger_sending.h"
 
+#include "log/hash.h"
 #include "log/reference.h"
 #include "net/clock.h"
 
@@ -98,9 +99,9 @@ static int post(struct sending *s, struct ledger_server *to, struct dsdn_error *
     const uint64_t left_s = s->in_doubt && end_ms > now_ms ? (end_ms - now_ms + 999) / 1000 : 0;
     (void)snprintf(path, sizeof path, "/transactions?timeout=%u",
                    left_s < WAIT_MAX_S ? (unsigned)left_s : WAIT_MAX_S);
-    return ledger_start(&s->servers, to,
-                        &(struct ledger_call){path, signed_bytes(s), {"state", s->in_doubt}, LINES_SILENT_MS},
-                        error);
+    return ledger_start(
+        &s->servers, to,
+        &(struct ledger_call){path, signed_bytes(s), {"state", s->in_doubt}, LINES_SILENT_MS, NULL}, error);
 }
 
 static void prefer(struct sending *s, struct ledger_server *first, uint64_t at_ms)
@@ -210,7 +211,30 @@ static enum verdict submit_signed(struct sending *s, struct dsdn_error *error)
 
 /* ---- signing ---- */
 
-/* The random gap grows with each conflict, so that it can pass a process that uses the key all the time. */
+/* Another process uses the key, so the sequencer is asked for a nonce that it gives to nobody else.  0: it
+ * gives none. */
+static uint64_t lease_nonce(struct sending *s)
+{
+    enum { WORKER_LEN = 16, SIGNED_LEN = WORKER_LEN + 8, VALID_MS = 60000, LONG_PATH_CAP = 128 };
+    uint8_t proof[SIGNED_LEN + 64], digest[32];
+    char author[65], path[LONG_PATH_CAP], header[32 + 2 * sizeof proof] = "Authorization: Bearer ";
+    struct dsdn_sha256 sum;
+    randombytes_buf(proof, WORKER_LEN);
+    dsdn_store64(proof + WORKER_LEN, s->server_ms + (clock_ticks() - s->server_ticks) + VALID_MS);
+    dsdn_tag_init(&sum, "dsdn/nonces/1");
+    dsdn_sha256_update(&sum, s->draft.genesis, 32);
+    dsdn_sha256_update(&sum, proof, SIGNED_LEN);
+    dsdn_sha256_final(&sum, digest);
+    dsdn_sign(&s->key, digest, proof + SIGNED_LEN);
+    dsdn_hex_encode(proof, sizeof proof, header + strlen(header));
+    dsdn_hex_encode(s->key.public_key, 32, author);
+    (void)snprintf(path, sizeof path, "/nonce/%s?count=1&above=%llu", author,
+                   (unsigned long long)s->draft.nonce);
+    return ledger_ask_once(&s->servers, path, header, NULL) ? 0 : ledger_answer_number(&s->servers, "first");
+}
+
+/* Without a lease, a random gap grows with each conflict, so that it can pass a process that uses the key all
+ * the time. */
 static int choose_nonce(struct sending *s, uint32_t conflicts, struct dsdn_error *error)
 {
     uint64_t highest;
@@ -219,8 +243,9 @@ static int choose_nonce(struct sending *s, uint32_t conflicts, struct dsdn_error
     const uint64_t pending = ledger_answer_number(&s->servers, "pending");
     if (pending > highest) highest = pending;
     if (s->draft.nonce > highest) highest = s->draft.nonce;
-    s->draft.nonce =
-        highest + 1 + randombytes_uniform(1u << (conflicts < GAP_BITS_MAX ? conflicts : GAP_BITS_MAX));
+    const uint64_t leased = conflicts ? lease_nonce(s) : 0;
+    const uint32_t gap = randombytes_uniform(1u << (conflicts < GAP_BITS_MAX ? conflicts : GAP_BITS_MAX));
+    s->draft.nonce = leased ? leased : highest + 1 + gap;
     return DSDN_OK;
 }
 

@@ -83,6 +83,7 @@ wait_line front.out
 front=$(text url front.out)
 ends 0 send first 100 --coordinator "$front/stuck,$front/behind"
 ends 0 send first 1000 --coordinator "$front/twice"
-ends 0 send first 10000
+ends 0 send first 10000 --coordinator "$front/taken" --reference shared
+grep -q '/taken/nonce/.*count=1.* 200 ' front.log || fail "after a conflict, the sequencer has handed out no nonce"
 counts 11121
 exit $failed

@@ -3,6 +3,7 @@
 /stuck    It claims to be the sequencer, and keeps every transaction pending.
 /behind   It claims to be the standby, and passes everything on.
 /twice    It passes the first transaction on, and says that its nonce is taken.
+/taken    It keeps the first transaction, and says the same.
 
 usage: front.py URL
 """
@@ -13,24 +14,28 @@ import urllib.error
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-lies = [{"state": "refused", "code": "NONCE_TAKEN", "message": "taken", "waits": True}]
+TAKEN = json.dumps({"state": "refused", "code": "NONCE_TAKEN", "message": "taken", "waits": True}).encode()
+liars = {"twice", "taken"}
 
 
-def passed_on(path: str, body: bytes | None) -> tuple[int, bytes]:
+def passed_on(path: str, body: bytes | None, headers: dict[str, str]) -> tuple[int, bytes]:
     try:
-        with urllib.request.urlopen(sys.argv[1] + path, body) as answer:
+        with urllib.request.urlopen(urllib.request.Request(sys.argv[1] + path, body, headers)) as answer:
             return answer.status, answer.read()
     except urllib.error.HTTPError as refusal:
         return refusal.code, refusal.read()
 
 
-def answer_to(role: str, path: str, body: bytes | None) -> tuple[int, bytes]:
+def answer_to(role: str, path: str, body: bytes | None, headers: dict[str, str]) -> tuple[int, bytes]:
     submits = path.startswith("/transactions")
     if role == "stuck" and submits:
         return 200, b'{"state": "pending"}\n'
-    status, text = passed_on(path, body)
-    if role == "twice" and submits and lies:
-        return 200, json.dumps(lies.pop()).encode()
+    if role in liars and submits:
+        liars.remove(role)
+        if role == "twice":
+            passed_on(path, body, headers)
+        return 200, TAKEN
+    status, text = passed_on(path, body, headers)
     if role == "behind" and path == "/ledger":
         return status, json.dumps(json.loads(text) | {"no_preconfirmations": "NOT_SEQUENCER"}).encode()
     return status, text
@@ -39,7 +44,8 @@ def answer_to(role: str, path: str, body: bytes | None) -> tuple[int, bytes]:
 class Handler(BaseHTTPRequestHandler):
     def answer(self) -> None:
         _, role, path = self.path.split("/", 2)
-        status, text = answer_to(role, "/" + path, self.rfile.read(int(self.headers.get("Content-Length", 0))) or None)
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
+        status, text = answer_to(role, "/" + path, body, dict(self.headers))
         self.send_response(status)
         self.end_headers()
         self.wfile.write(text)
