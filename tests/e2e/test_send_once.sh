@@ -86,4 +86,15 @@ ends 0 send first 1000 --coordinator "$front/twice"
 ends 0 send first 10000 --coordinator "$front/taken" --reference shared
 grep -q '/taken/nonce/.*count=1.* 200 ' front.log || fail "after a conflict, the sequencer has handed out no nonce"
 counts 11121
+
+# ---- commands without a reference that share a key each count once
+for i in 1 2 3 4; do
+    send first 100000 >/dev/null 2>>send.log &
+    pid[send$i]=$!
+done
+for i in 1 2 3 4; do
+    wait "${pid[send$i]}" || fail "commands with one key"
+    unset "pid[send$i]"
+done
+counts 411121
 exit $failed
