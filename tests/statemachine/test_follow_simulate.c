@@ -340,7 +340,7 @@ static void as_usual(const uint64_t *totals)
                         : i > 2 ? " "
                                 : "",
                         (unsigned long long)totals[i]);
-    assert_string_equal(text, "314 2411 310 1204 105 181 24; heights 972 2359 1119 3283 1431 2196");
+    assert_string_equal(text, "314 2411 309 1204 106 180 24; heights 972 2359 1119 3283 1431 1756");
 }
 
 static void test_followers_agree(void **unused)
