@@ -119,7 +119,7 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} sees new blocks, but no new batch", runbook: committee-members-are-unavailable}
       - alert: DsdnWaitsForItsLock
-        expr: dsdn_unready{reason=~"LOCKED|FRESH_LOCK"} == 1
+        expr: dsdn_unready{reason=~"LOCKED|FRESH_LOCK|AWAITS_STANDBY"} == 1
         for: 90m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} has waited too long for its lock", runbook: the-coordinators-machine-is-lost}

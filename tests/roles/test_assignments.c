@@ -345,7 +345,7 @@ static void an_upgrade_is_adopted_once_and_only_on_request(void **unused)
     (void)unused;
     rig_head()->version = DSDN_PROTOCOL(4, 0, 0);
     SAYS("", DEFAULTS);
-    SAYS("?\7", .upgrade = true);
+    SAYS("?\10", .upgrade = true); /* the major version, in octal */
     assert_int_equal(events.version, dsdn_event_table.events[dsdn_EVENT_upgrade_adopted].version);
     PUT_SYS(upgrade, .version = BE64(DSDN_PROTOCOL(5, 0, 0)));
     SAYS("", .upgrade = true);
