@@ -1,8 +1,6 @@
 // transport.js: one HTTP request, and its response as text.  Every request of the client goes through here.
 //
-// A browser has only `fetch`.  Node uses its own sockets, and leaves redirections and a configured proxy to `fetch`.
-
-import {overSocket} from './sockets.js';
+// A browser has only `fetch`.  Node uses node:http, which takes far less CPU time, and leaves only redirections to `fetch`.
 
 /** @typedef {object} Reply
  * @property {number} status
@@ -16,9 +14,79 @@ import {overSocket} from './sockets.js';
 /** With a body, the request is a POST.  @typedef {{body?: Uint8Array<ArrayBuffer>, authorization?: string}} Content */
 
 const REDIRECTIONS = [301, 302, 303, 307, 308];
+const IDLE_MS = 30000;
+const UNREAD_MAX = 1 << 16; // characters of a body
 
-/** Null unless this is Node.  Other runtimes imitate only parts of its sockets.  @type {any} */
-const nodeHttp = globalThis.navigator?.userAgent?.startsWith('Node.js') ? process.getBuiltinModule('node:http') : null;
+/** Other runtimes imitate only parts of node:http. */
+const isNode = globalThis.navigator?.userAgent?.startsWith('Node.js');
+
+/** @type {Map<string, import('node:http').Agent>} By origin. */
+const agents = new Map();
+
+/** A stream's own iterator would drop what arrived before a failure.  @param {import('node:http').IncomingMessage} response @returns {Reply} */
+function replyFrom(response) {
+  const status = response.statusCode ?? 0;
+  let unread = '', wake = () => {};
+  response.setEncoding('utf8').on('end', () => wake()).on('error', () => wake()).on('data', (text) => {
+    unread += text;
+    if (unread.length > UNREAD_MAX && !response.complete) response.pause();
+    wake();
+  });
+  const read = async () => {
+    while (!unread && !response.readableEnded) {
+      if (response.errored) throw response.errored.message === 'aborted' ? new Error('the response was cut off') : response.errored;
+      await new Promise((resolve) => { wake = () => resolve(null); });
+    }
+    const text = unread;
+    unread = '';
+    response.resume();
+    return text || null;
+  };
+  return {status, ok: status >= 200 && status < 300, header: (name) => response.headers[name]?.toString(), read};
+}
+
+/** Some firewalls refuse a request without a User-Agent.  @param {URL} url @param {Content} content @returns {Exchange} */
+function overHttp(url, {body, authorization}) {
+  const http = url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
+  const {proxyEnv} = /** @type {any} */ (http.globalAgent).options ?? {};
+  const agent = agents.get(url.origin) ?? new http.Agent({keepAlive: true, timeout: IDLE_MS, proxyEnv});
+  agents.set(url.origin, agent);
+  const options = {agent, method: body ? 'POST' : 'GET', headers: {'User-Agent': 'dsdn-ledger-js', ...authorization && {Authorization: authorization}}};
+  /** @type {PromiseWithResolvers<Reply>} */
+  const {promise, resolve, reject} = Promise.withResolvers();
+  /** @type {import('node:http').IncomingMessage | undefined} */
+  let response;
+  let isCut = false, outgoing = send();
+
+  function send() {
+    return http.request(url, options, (incoming) => resolve(replyFrom(response = incoming))).on('error', handleLoss).end(body);
+  }
+
+  /** If the host has vanished, each of its other connections would cost a timeout too. */
+  function closeIdle() {
+    for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
+  }
+
+  /** A server may close a kept connection at any time, and every request is safe to repeat.  @param {NodeJS.ErrnoException} failure */
+  function handleLoss(failure) {
+    if (response || isCut) return;
+    closeIdle();
+    if (outgoing.reusedSocket) outgoing = send();
+    else reject(failure.message ? failure : new Error(failure.code));
+  }
+
+  /** @param {string} [reason] */
+  function cut(reason) {
+    if (isCut || response?.complete) return void response?.resume();
+    const failure = new Error(reason);
+    isCut = true;
+    if (!response) closeIdle();
+    (response ?? outgoing).destroy(failure);
+    reject(failure);
+  }
+
+  return {reply: promise, cut};
+}
 
 /** @param {string} url @param {Content} content @returns {Exchange} */
 function overFetch(url, {body, authorization}) {
@@ -37,8 +105,8 @@ function overFetch(url, {body, authorization}) {
 
 /** @param {string} url @param {Content} [content] @returns {Exchange} */
 export function request(url, content = {}) {
-  if (!nodeHttp || nodeHttp.globalAgent.options?.proxyEnv) return overFetch(url, content);
-  let exchange = overSocket(new URL(url), content);
+  if (!isNode) return overFetch(url, content);
+  let exchange = overHttp(new URL(url), content);
   const reply = exchange.reply.then((first) => {
     if (!REDIRECTIONS.includes(first.status)) return first;
     exchange.cut();
