@@ -1,8 +1,7 @@
-"""HTTP/1.1 on connections that are kept between requests.
+"""Connections of http.client that are kept between requests, with TLS and through the proxy that the environment names.
 
-http.client dials, with TLS and through the proxy that the environment names. Requests and responses are written and read here, because its
-own way costs more CPU time than all the rest of a payment. A connection is kept once its response has been read to the end. No request is
-repeated here, because the caller must know that a transaction may have arrived.
+urllib would close each after one request, and cannot send a request without waiting for its response. A connection is kept once its
+response has been read to the end. No request is repeated here, because the caller must know that a transaction may have arrived.
 """
 
 from __future__ import annotations
@@ -25,113 +24,51 @@ from typing import Self
 from urllib.parse import quote, unquote, urljoin, urlsplit
 
 _KEPT_MAX = 8  # for each server
-_HEAD_MAX = 64 << 10
 _RECEIVE_MAX = 64 << 10
 _REDIRECTIONS_MAX = 10
 _REDIRECTS = (301, 302, 303, 307, 308)
 _USER_AGENT = "dsdn-python"  # some firewalls refuse that of urllib
 _URL = re.compile(r"(https?://[^/?#\s]+)(/[!-~]*)", re.IGNORECASE)
-_STATUS = re.compile(r"HTTP/1\.([01]) ([0-9]{3})\b")
-_HEAD_END = re.compile(rb"\r?\n\r?\n")
-_LINE_END = re.compile(rb"\r?\n")
 _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)  # these need no descriptor of their own
 
-
-class _Wire:
-    """One connection, and what was received on it but not taken yet."""
-
-    def __init__(self, dialled: socket.socket) -> None:
-        self.socket = dialled
-        self._received, self._at = b"", 0
-        self._selector = _Selector()
-        self._selector.register(dialled.fileno(), selectors.EVENT_READ)
-
-    def is_idle(self) -> bool:
-        """A connection with something to read between two requests has been closed by its server."""
-        return self._at == len(self._received) and not self._selector.select(0)
-
-    def set_timeout(self, seconds: float) -> None:
-        if self.socket.gettimeout() != seconds:
-            self.socket.settimeout(seconds)
-
-    def take(self, most: int) -> bytes:
-        """Empty if the server has closed the connection."""
-        if self._at == len(self._received):
-            self._received, self._at = self.socket.recv(_RECEIVE_MAX), 0
-        piece = self._received[self._at : self._at + most]
-        self._at += len(piece)
-        return piece
-
-    def take_exactly(self, length: int) -> Iterator[bytes]:
-        while length:
-            piece = self.take(length)
-            if not piece:
-                raise ConnectionError("the response was cut off")
-            length -= len(piece)
-            yield piece
-
-    def take_until(self, end: re.Pattern[bytes]) -> str:
-        while not (found := end.search(self._received, self._at)):
-            if len(self._received) - self._at > _HEAD_MAX:
-                raise http.client.HTTPException(f"the response has a head or a chunk's line of over {_HEAD_MAX} bytes")
-            more = self.socket.recv(_RECEIVE_MAX)
-            if not more:
-                raise ConnectionError("the server has closed the connection")
-            self._received, self._at = self._received[self._at :] + more, 0
-        text = self._received[self._at : found.start()].decode("latin-1")
-        self._at = found.end()
-        return text
+type _Kept = deque[http.client.HTTPConnection]
 
 
-def _length(text: str, base: int) -> int:
-    with suppress(ValueError):
-        if (length := int(text, base)) >= 0:
-            return length
-    raise http.client.HTTPException(f"the response has the length {text[:40]!r}")
+class _FinalResponse(http.client.HTTPResponse):
+    """http.client skips no interim response but 100."""
+
+    def begin(self) -> None:
+        super().begin()
+        while self.status < 200:
+            self.headers = None  # type: ignore[assignment]
+            super().begin()
 
 
 class Response:
-    """Reads the head at once. The names of `headers` are in lower case. Only `cut` is for other threads."""
+    """Reads the head at once. Only `cut` is for other threads."""
 
-    def __init__(self, wire: _Wire, kept: deque[_Wire]) -> None:
-        self._wire, self._kept = wire, kept
-        self.closed = self._is_reusable = False
-        while True:
-            first, *others = wire.take_until(_HEAD_END).split("\n")
-            if not (status := _STATUS.match(first)):
-                raise http.client.HTTPException(f"the response begins with {first[:40]!r}, and is not HTTP")
-            if (code := int(status[2])) >= 200:  # the others are interim responses
-                break
-        self.status = code
-        self.headers = {name.lower(): value.strip() for name, _, value in (line.partition(":") for line in others)}
-        self._body = self._pieces(stays_open=status[1] == "1" and "close" not in self.headers.get("connection", "").lower())
-
-    def _pieces(self, *, stays_open: bool) -> Iterator[bytes]:
-        wire = self._wire
-        if self.status in (204, 304):
-            pass
-        elif "chunked" in self.headers.get("transfer-encoding", "").lower():
-            while length := _length(wire.take_until(_LINE_END).partition(";")[0], 16):
-                yield from wire.take_exactly(length)
-                if wire.take_until(_LINE_END):
-                    raise http.client.HTTPException("a chunk of the response is longer than it says")
-            while wire.take_until(_LINE_END):  # the trailer
-                pass
-        elif "content-length" in self.headers:
-            yield from wire.take_exactly(_length(self.headers["content-length"], 10))
-        else:
-            yield from iter(functools.partial(wire.take, _RECEIVE_MAX), b"")
-            return
-        self._is_reusable = stays_open
+    def __init__(self, connection: http.client.HTTPConnection, kept: _Kept) -> None:
+        self._connection, self._kept = connection, kept
+        self._socket: socket.socket = connection.sock  # the connection forgets it if the server will close it
+        self._response = connection.getresponse()
+        self.status, self.headers = self._response.status, self._response.headers
+        self.closed = self._is_whole = False
 
     def read(self) -> bytes:
         """The rest of the body."""
-        return b"".join(self._body)
+        return b"".join(self._pieces())
+
+    def _pieces(self) -> Iterator[bytes]:
+        while piece := self._response.read1(_RECEIVE_MAX):
+            yield piece
+        if self._response.length:
+            raise ConnectionError("the response was cut off")
+        self._is_whole = True
 
     def lines(self) -> Iterator[list[bytes]]:
         """The whole lines that have come together, without their ends."""
         begun: list[bytes] = []
-        for piece in self._body:
+        for piece in self._pieces():
             *whole, rest = piece.split(b"\n")
             if whole and begun:
                 whole[0], begun = b"".join([*begun, whole[0]]), []
@@ -142,21 +79,22 @@ class Response:
 
     def set_timeout(self, seconds: float) -> None:
         """For each further read."""
-        self._wire.set_timeout(seconds)
+        self._socket.settimeout(seconds)
 
     def cut(self) -> None:
         """Ends a read that waits. SSLSocket.shutdown would take the TLS state away from under it."""
         with suppress(OSError):
-            socket.socket.shutdown(self._wire.socket, socket.SHUT_RDWR)
+            socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
 
     def close(self) -> None:
         if self.closed:
             return
         self.closed = True
-        if self._is_reusable and len(self._kept) < _KEPT_MAX:
-            self._kept.append(self._wire)
+        self._response.close()
+        if self._is_whole and self._connection.sock and len(self._kept) < _KEPT_MAX:
+            self._kept.append(self._connection)
         else:
-            self._wire.socket.close()
+            self._connection.close()
 
     def __enter__(self) -> Self:
         return self
@@ -165,9 +103,16 @@ class Response:
         self.close()
 
 
-def _close_all(kept: deque[_Wire]) -> None:
+def _close_all(kept: _Kept) -> None:
     while kept:
-        kept.pop().socket.close()
+        kept.pop().close()
+
+
+def _is_idle(connection: http.client.HTTPConnection) -> bool:
+    """A connection with something to read between two requests has been closed by its server."""
+    with _Selector() as selector:
+        selector.register(connection.sock, selectors.EVENT_READ)
+        return not selector.select(0)
 
 
 class _Route:
@@ -179,9 +124,9 @@ class _Route:
         self.host = host if host.isascii() else host.encode("idna").decode()  # the one that is dialled
         self.tunnel: tuple[str, dict[str, str]] | None = None
         self.prefix = ""  # of each request's target
-        self.kept: deque[_Wire] = deque()
+        self.kept: _Kept = deque()
         weakref.finalize(self, _close_all, self.kept)
-        headers = {"Host": self.host, "User-Agent": _USER_AGENT, "Accept-Encoding": "identity"}
+        self.headers = {"Host": self.host, "User-Agent": _USER_AGENT}
         named = urllib.request.getproxies().get(scheme.lower())
         if named and not urllib.request.proxy_bypass(self.host):
             proxy = urlsplit(named if "://" in named else f"//{named}")
@@ -191,29 +136,28 @@ class _Route:
                 self.tunnel = self.host, credentials
             else:
                 self.prefix, self.is_secure = f"http://{self.host}", proxy.scheme == "https"
-                headers |= credentials
+                self.headers |= credentials
             self.host = proxy.netloc.rpartition("@")[2]
-        self.headers = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
 
-    def take_kept(self) -> _Wire | None:
+    def take_kept(self) -> http.client.HTTPConnection | None:
         with suppress(IndexError):
-            while not (wire := self.kept.pop()).is_idle():
-                wire.socket.close()
-            return wire
+            while not _is_idle(connection := self.kept.pop()):
+                connection.close()
+            return connection
         return None
 
 
 class Exchange:
     """A request that has left. Its owner must call `response`."""
 
-    def __init__(self, wire: _Wire, kept: deque[_Wire]) -> None:
-        self._wire, self._kept = wire, kept
+    def __init__(self, connection: http.client.HTTPConnection, kept: _Kept) -> None:
+        self._connection, self._kept = connection, kept
 
     def response(self) -> Response:
         try:
-            return Response(self._wire, self._kept)
+            return Response(self._connection, self._kept)
         except BaseException:
-            self._wire.socket.close()
+            self._connection.close()
             raise
 
 
@@ -227,36 +171,32 @@ class Connections:
     def _tls(self) -> ssl.SSLContext:
         return ssl.create_default_context()
 
-    def _dial(self, route: _Route, timeout_s: float) -> _Wire:
+    def _new_connection(self, route: _Route, timeout_s: float) -> http.client.HTTPConnection:
         if route.is_secure:
             connection: http.client.HTTPConnection = http.client.HTTPSConnection(route.host, timeout=timeout_s, context=self._tls)
         else:
             connection = http.client.HTTPConnection(route.host, timeout=timeout_s)
         if route.tunnel:
             connection.set_tunnel(route.tunnel[0], headers=route.tunnel[1])
-        try:
-            connection.connect()
-        except BaseException:
-            connection.close()
-            raise
-        return _Wire(connection.sock)
+        connection.response_class = _FinalResponse
+        return connection
 
     def request(self, url: str, body: bytes | None, timeout_s: float, authorization: str | None = None) -> Exchange:
         """A POST if it has a body, and otherwise a GET."""
         if not (parts := _URL.fullmatch(url)):
             raise http.client.InvalidURL(f"{url!r} is no URL of HTTP")
         route = self._routes.get(parts[1]) or self._routes.setdefault(parts[1], _Route(parts[1]))
-        head = f"{'POST' if body else 'GET'} {route.prefix}{parts[2]} HTTP/1.1\r\n{route.headers}"
-        head += f"Authorization: {authorization}\r\n" if authorization else ""
-        head += f"Content-Type: application/octet-stream\r\nContent-Length: {len(body)}\r\n\r\n" if body else "\r\n"
-        wire = route.take_kept() or self._dial(route, timeout_s)
+        headers = route.headers | ({"Authorization": authorization} if authorization else {})
+        headers |= {"Content-Type": "application/octet-stream"} if body else {}
+        connection = route.take_kept() or self._new_connection(route, timeout_s)
         try:
-            wire.set_timeout(timeout_s)
-            wire.socket.sendall(head.encode() + (body or b""))
+            if connection.sock and connection.sock.gettimeout() != timeout_s:
+                connection.sock.settimeout(timeout_s)
+            connection.request("POST" if body else "GET", route.prefix + parts[2], body or None, headers)
         except BaseException:
-            wire.socket.close()
+            connection.close()
             raise
-        return Exchange(wire, route.kept)
+        return Exchange(connection, route.kept)
 
     def get(self, url: str, timeout_s: float, authorization: str | None = None) -> Response:
         """Gives the response, whatever its status. It follows redirections, but does not pass the authorization on."""
