@@ -1,6 +1,21 @@
 #include "client/once.h"
 
+#include "sinks/files/unicode.h"
 #include "views/reasons.h"
+
+#include <stdlib.h>
+
+int client_reference_hash(const struct dsdn_sign_key *key, const uint8_t genesis[32], const char *text,
+                          uint8_t hash[32], struct dsdn_error *error)
+{
+    int rc = dsdn_reference_trim(text, strlen(text), &(struct dsdn_view){}, error);
+    if (rc) return rc;
+    char *composed = dsdn_name_form(text, DSDN_NAME_NFC);
+    if (!composed) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the reference");
+    rc = dsdn_reference_from_text(key, genesis, composed, hash, error);
+    free(composed);
+    return rc;
+}
 
 int client_first_outcome(const struct dsdn_reference_use *use, struct dsdn_error *error)
 {
@@ -53,7 +68,7 @@ int client_send_once(struct dsdn *a, struct dsdn_draft draft, const char *refere
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "this network's log remembers references only once it has upgraded to protocol 8.0.0, so nothing was sent");
-    int rc = dsdn_reference_from_text(&a->key, draft.genesis, reference, hash, error);
+    int rc = client_reference_hash(&a->key, draft.genesis, reference, hash, error);
     if (rc) return rc;
     draft.reference = hash;
     for (uint32_t signed_cnt = 0;

@@ -11,6 +11,11 @@
 
 enum { ONCE_SIGNATURES_MAX = 16 }; /* each but the last has lost its nonce to another process */
 
+/* The hash of a reference as a user gave it.  "é" is one code point or two, depending on where it was typed,
+ * so the text is brought into Normalization Form C first. */
+int client_reference_hash(const struct dsdn_sign_key *key, const uint8_t genesis[32], const char *text,
+                          uint8_t hash[32], struct dsdn_error *error);
+
 /* agent_send for a draft that gets this reference.  *first is the batch of an earlier transaction whose
  * outcome is reported instead, or UINT64_MAX.  USAGE if that had other events.  `keeps_nonce`: the user has
  * chosen it. */

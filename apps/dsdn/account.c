@@ -89,6 +89,8 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     size_t len;
     bool is_ledger;
     uint64_t first = UINT64_MAX;
+    if (own.reference && own.direct)
+        return dsdn_fail(error, DSDN_E_USAGE, "--direct cannot carry a --reference. Without one, the events would count again if an earlier attempt gets through");
     int rc = own.reference ? dsdn_reference_trim(own.reference, strlen(own.reference), &(struct dsdn_view){0}, error) : DSDN_OK;
     if (rc) return rc;
     rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference}, &is_ledger, error);
@@ -140,7 +142,6 @@ static const struct cli_option send_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope send_scopes[] = {
-    {.options = "--reference", .not_with = "--direct"},
     {.options = "--unsafe --wait --gas-price --public-da --fallback", .not_with = "--catalogue --genesis"},
     {.options = "--da --token-file --trusted-header --trusted-state --full", .not_with = "--catalogue --genesis !--direct"},
     {.options = NULL}};

@@ -8,8 +8,8 @@
  * which of them is silent, gets nothing through, or takes over. */
 #include "apps/dsdn/ledger_sending.h"
 
+#include "client/once.h"
 #include "log/hash.h"
-#include "log/reference.h"
 #include "net/clock.h"
 
 #include <assert.h>
@@ -182,6 +182,23 @@ static int post_where_due(struct sending *s, struct dsdn_error *error)
     return rc;
 }
 
+static bool is_awaiting_acceptor(const struct sending *s)
+{
+    for (size_t i = 0; i < s->servers.cnt; i++)
+        if (s->servers.list[i].has_accepted && s->servers.list[i].call) return true;
+    return false;
+}
+
+/* The standby may read the block first.  The caller's next read will go to the sequencer, which therefore
+ * gets a moment to catch up. */
+static void let_sequencer_answer(struct sending *s)
+{
+    const uint64_t end_ms = clock_ticks() + LEDGER_PATIENCE_MS;
+    struct ledger_server *from;
+    while (is_awaiting_acceptor(s) && clock_ticks() < end_ms)
+        if (ledger_await(&s->servers, &from, NULL) && !from) return;
+}
+
 /* OPEN: the time is over.  Requests that are under way then get a moment to end. */
 static enum verdict submit_signed(struct sending *s, struct dsdn_error *error)
 {
@@ -203,6 +220,7 @@ static enum verdict submit_signed(struct sending *s, struct dsdn_error *error)
         else if (!ledger_is_asking(servers) || clock_ticks() >= servers->end_ms + LEDGER_PATIENCE_MS)
             break;
     }
+    if (verdict == ANSWERED) let_sequencer_answer(s);
     if (verdict == OPEN) s->in_doubt |= ledger_is_asking(servers);
     if (verdict == OPEN && is_accepted(s)) (void)dsdn_fail(error, DSDN_E_INCOMPLETE, "it is still pending");
     ledger_abandon(servers);
@@ -311,7 +329,7 @@ static int open_reference(struct sending *s, struct dsdn_error *error)
     if (s->servers.response.status != HTTP_OK) return response_error(&s->servers.response, error);
     s->log_remembers = json_is_object(json_object_get(s->servers.response.json.root, "reference"));
     rc = s->log_remembers
-             ? dsdn_reference_from_text(&s->key, s->draft.genesis, text, s->reference_hash, error)
+             ? client_reference_hash(&s->key, s->draft.genesis, text, s->reference_hash, error)
              : check_home(s, error);
     if (rc || (s->log_remembers && !ledger_reference_is_stored(s->options, s->draft.genesis, text)))
         return rc;

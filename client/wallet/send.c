@@ -397,7 +397,7 @@ static int plan_order(struct wallet *w, struct wallet_order *order, struct walle
     int rc = wallet_resolve(state_of(w), a->key.public_key, order, error);
     if (rc) return rc;
     if (order->request.reference && dsdn_references_remembered(state_of(w))) {
-        if ((rc = dsdn_reference_from_text(&a->key, a->follower.genesis.hash, order->request.reference, order->logged, error))) return rc;
+        if ((rc = client_reference_hash(&a->key, a->follower.genesis.hash, order->request.reference, order->logged, error))) return rc;
         w->once = order;
     }
     if (order->request.reference) keep_untrimmed_reference(w, order);

@@ -66,6 +66,8 @@ for reference in $'invoice\r' invoice; do ends 0 send first 10 --reference "$ref
 at_once order first second third
 ends 0 send fourth 10 --reference $'order\r' --json
 jq -e '.details | .repeated and .events == 1' out >/dev/null || fail "a repetition: $(cat out)"
+ends 1 send fourth 10 --reference order --direct
+says "would count again" err
 ends 1 send fourth 100 --reference order
 says "used for other events" err
 for home in second third; do

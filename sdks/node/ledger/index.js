@@ -22,8 +22,9 @@ const stateQuery = (state) => (isPreconfirmed(state, 'state') ? {state: 'preconf
 /** The arguments of a call that signs.  @typedef {{key: api.Signer, events: Event | Event[], atomic: boolean, reference?: string}} Order */
 
 /** @param {api.Signer} key @param {Event | Event[]} events @param {api.SignOptions} options @returns {Order} */
-function orderOf(key, events, {atomic, reference}) {
-  return {key, events, atomic: flag(atomic ?? (Array.isArray(events) && events.length > 1), 'atomic'), reference: trimmedReference(reference)};
+function orderOf(key, events, options) {
+  const reference = 'reference' in options ? trimmedReference(options.reference) : undefined; // a mistyped property must not pay again
+  return {key, events, atomic: flag(options.atomic ?? (Array.isArray(events) && events.length > 1), 'atomic'), reference};
 }
 
 /** @param {Schema} schema @param {Order} order @returns {Draft} */

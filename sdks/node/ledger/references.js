@@ -17,7 +17,6 @@ const utf8 = new TextEncoder();
 
 /** The option, without what comes along when a value is copied.  @param {unknown} text */
 export function trimmedReference(text) {
-  if (text === undefined) return undefined;
   if (typeof text !== 'string') throw invalid('the reference', 'must be a text');
   let start = 0, end = text.length;
   for (;; start++, end--) {
@@ -28,7 +27,7 @@ export function trimmedReference(text) {
   const trimmed = text.slice(start, end);
   if (!trimmed) throw invalid('the reference', 'is empty');
   if (/[\p{Cc}\p{Cs}]/u.test(trimmed)) throw invalid('the reference', 'must be Unicode text without control characters');
-  return trimmed;
+  return trimmed.normalize('NFC');
 }
 
 /** @param {string} genesis @param {string} publicKey @param {api.Signer} key */

@@ -7,6 +7,7 @@ the same key in a KMS agree, and outsiders cannot guess which invoice a transact
 from __future__ import annotations
 
 import re
+import unicodedata
 
 from ._ledger_wire import SigningKey, invalid, public_key_of, signature_by, tagged_hash, verifies
 
@@ -30,7 +31,7 @@ def _trimmed(text: object) -> str:
         begin, end = begin + 1, end - 1
     if begin == end or _REFUSED.search(text, begin, end):
         raise invalid("reference", "must be Unicode text that is not empty, and has no control characters")
-    return text[begin:end]
+    return unicodedata.normalize("NFC", text[begin:end])
 
 
 class References:

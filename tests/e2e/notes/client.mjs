@@ -260,7 +260,7 @@ async function hashesReferences() {
     for (const signer of [key, remote]) assert.equal((await sign(signer, text, genesis)).bytes.slice(-36).toHex(), `3a000120${hash}`, text);
   }
   const key = await Key.generate(), other = await Key.generate(), turns = [key, other];
-  for (const text of [...refused, '\ud800']) await assert.rejects(sign(key, text), {code: 'INVALID'}, text);
+  for (const text of [...refused, '\ud800', undefined]) await assert.rejects(sign(key, text), {code: 'INVALID'}, text);
   await assert.rejects(sign({publicKey: key.publicKey, sign: (digest) => turns.shift().sign(digest)}, 'a'), {code: 'INVALID', message: /different ways/});
   await assert.rejects(sign({publicKey: key.publicKey, sign: (digest) => other.sign(digest)}, 'a'), {code: 'INVALID', message: /not a plain/});
 }

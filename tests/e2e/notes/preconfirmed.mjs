@@ -16,7 +16,7 @@ const failure = (promise) => promise.then((sent) => assert.fail(`it gave ${JSON.
 async function lies() {
   const send = async (lie, reference) => {
     const ledger = await connect(`${url}/${lie}`, {timeout});
-    return {ledger, ...await ledger.send(key, {type: 'E', payload: {}}, {reference, ...early})};
+    return {ledger, ...await ledger.send(key, {type: 'E', payload: {}}, {...reference && {reference}, ...early})};
   };
   for (const lie of ['ledger', 'transaction', 'events', 'stranger', 'epoch', 'signature', 'member', 'unreferenced']) {
     const {code, outcome, preconfirmation, transaction} = await failure(send(lie));

@@ -115,7 +115,7 @@ def first():
         reference, payment = f"invoice of {client.__name__} é", [written(client.__name__), written("all")]
         original = client(reference, payment)
         assert original[:2] == ("OK", False), original
-        expect(original._replace(repeated=True), at_once(CLIENTS, f' "{reference}"\r\n', payment))
+        expect(original._replace(repeated=True), at_once(CLIENTS, f' "{reference.replace("é", "e\u0301")}"\r\n', payment))
         assert count(client.__name__) == 1
     assert count("all") == len(CLIENTS)
 
