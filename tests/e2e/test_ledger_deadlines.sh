@@ -11,13 +11,17 @@ wasm_module "$root/tests/e2e/plants/plants.c" 1
 
 catalogue=v1.wasm
 start_devnet --blocks every=50 --first-blocks 3
-found_ledger --unsafe --parameter deadline_budget=10 --parameter origin_lag_max=10000
+# A declared root can get a batch of its own, depending on when it is ready, so none is due.
+found_ledger --unsafe --parameter deadline_budget=1000 --parameter attest_every=1000 --parameter origin_lag_max=10000
 own=$(new_key own)
 quiet=(--idle 3600000 --priority-key "$own")
 start a "${quiet[@]}"
 
-plan() { # JOB COUNT EVENTS: in one transaction
+write_plan() { # JOB COUNT SERIES: an event for each number of that range
     jq -n --arg job "$1" --argjson count "$2" "[range($3) | {type: \"Planned\", payload: {job: \$job, count: \$count, series: .}}]" >event.json
+}
+plan() { # JOB COUNT
+    write_plan "$1" "$2" 1
     ends 0 dsdn send event.json --coordinator "${address[a]}" --key own.key
 }
 number() { fetch "${address[a]}/$1" | jq -r "$2"; }
@@ -36,16 +40,20 @@ rests_after() { # LEAST MOST: batches since $before
     fail "$((now - before)) batches, and $2 were the most"
 }
 
-# This takes more than one stretch of 64 batches.
-plan count 250 4
-await has_fired count 1000 || fail "only $(number 'row/tally?key=count' .row.fired) deadlines have fired"
+# This takes more than one stretch of 64 batches.  One transaction lacks the fuel to plan it, so one request brings ten.
+for nonce in {1..10}; do
+    write_plan count 250 "30 * $nonce; 30 * $nonce + 30"
+    ends 0 dsdn sign event.json --catalogue $catalogue --genesis genesis.json --key own.key --nonce "$nonce" -o "part.$nonce"
+done
+cat part.{1..10} | curl -sf --data-binary @- "${address[a]}/transactions" >answer || fail "the plan was not taken"
+await has_fired count 75000 || fail "only $(number 'row/tally?key=count' .row.fired) deadlines have fired"
 
 before=$(made)
-plan fail 3 1
+plan fail 3
 rests_after 1 3
 
 before=$(made)
-plan repeat 1 1
+plan repeat 1
 rests_after 65 68
 
 # After a start it would hurry again, but the batches above have used up the daily cost.
