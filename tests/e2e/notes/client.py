@@ -346,7 +346,7 @@ def references_agree():
         client, own = connect(f"{url}/genesis/{vector['genesis']}"), Key.from_seed(vector["seed"])
         for signer in SimpleNamespace(public_key=bytes.fromhex(own.public_key), sign=own.sign), own:
             assert client.sign(signer, event, nonce=1, reference=vector["text"]).bytes.hex().endswith("3a000120" + vector["hash"]), vector
-    for text in *vectors["refused"], 7, b"invoice", "\ud800":
+    for text in *vectors["refused"], None, 7, b"invoice", "\ud800":
         fails("INVALID", client.sign, key, event, nonce=1, reference=text)
     fails("INVALID", client.sign, key, event | {"reference": "invoice"}, nonce=1)
     signatures = iter([key.sign, Key.generate().sign])
