@@ -4,7 +4,6 @@
  * can have had. */
 #include "client/wallet/recall.h"
 
-#include "log/transaction.h"
 #include "roles/amount.h"
 #include "roles/chain/price.h"
 #include "roles/dsdn.h"
@@ -16,29 +15,20 @@ enum {
 
 /* ---- by its digest ---- */
 
-/* The digest covers only the events, so a key without an account signs them. */
 static bool has_digest(const struct dsdn_state *s, const struct dsdn_ev_transfer *e,
                        const struct dsdn_reference_use *use)
 {
-    static const uint8_t zeros[32];
+    enum { AT_VERSION = 2, AT_LEN = 3 };
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_transfer];
-    const uint8_t version = dsdn_event_newest(desc, dsdn_head(s)->version);
-    uint8_t payload[WALLET_PAYLOAD_MAX], digest[DSDN_REFERENCE_DIGEST_LEN];
+    uint8_t payload[WALLET_PAYLOAD_MAX], frame[AT_LEN + DSDN_VARINT_MAX + WALLET_PAYLOAD_MAX];
+    uint8_t digest[DSDN_REFERENCE_DIGEST_LEN];
     uint32_t len;
-    struct dsdn_sign_key nobody;
-    struct dsdn_view bytes;
-    struct dsdn_bundle bundle;
-    dsdn_sign_key_from_seed(&nobody, zeros);
-    struct dsdn_batch_builder *b = dsdn_batch_builder_new();
-    const bool is_built = b && !dsdn_event_encode(desc, version, e, payload, sizeof payload, &len, NULL) &&
-                          !dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, nobody.public_key, 1, 0, NULL) &&
-                          !dsdn_batch_builder_event(b, desc->type, version, payload, len, NULL) &&
-                          !dsdn_transaction_sign(b, zeros, &nobody, &bytes, NULL) &&
-                          !dsdn_bundle_next(bytes.bytes, &(const uint8_t *){bytes.bytes},
-                                            bytes.bytes + bytes.len, &bundle, NULL);
-    if (is_built) dsdn_reference_digest((struct dsdn_view){bundle.events, bundle.events_len}, digest);
-    dsdn_batch_builder_free(b);
-    return is_built && memcmp(digest, use->digest, sizeof digest) == 0;
+    dsdn_store16(frame, desc->type);
+    frame[AT_VERSION] = dsdn_event_newest(desc, dsdn_head(s)->version);
+    if (dsdn_event_encode(desc, frame[AT_VERSION], e, payload, sizeof payload, &len, NULL)) return false;
+    const uint8_t *end = mempcpy(dsdn_varint_put(frame + AT_LEN, len), payload, len);
+    dsdn_reference_digest((struct dsdn_view){frame, (size_t)(end - frame)}, digest);
+    return memcmp(digest, use->digest, sizeof digest) == 0;
 }
 
 static bool gives_digest(const struct dsdn *a, const struct wallet_order *order,
