@@ -5,15 +5,27 @@
 
 #include <stdlib.h>
 
-int client_reference_hash(const struct dsdn_sign_key *key, const uint8_t genesis[32], const char *text,
+int client_reference_text(const char *given, char **text, struct dsdn_error *error)
+{
+    struct dsdn_view trimmed;
+    *text = NULL;
+    const int rc = dsdn_reference_trim(given, strlen(given), &trimmed, error);
+    if (rc) return rc;
+    char *copy = strndup((const char *)trimmed.bytes, trimmed.len);
+    if (copy) *text = dsdn_name_form(copy, DSDN_NAME_NFC);
+    free(copy);
+    if (*text) return DSDN_OK;
+    dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the reference");
+    return DSDN_E_NO_MEMORY;
+}
+
+int client_reference_hash(const struct dsdn_sign_key *key, const uint8_t genesis[32], const char *given,
                           uint8_t hash[32], struct dsdn_error *error)
 {
-    int rc = dsdn_reference_trim(text, strlen(text), &(struct dsdn_view){}, error);
-    if (rc) return rc;
-    char *composed = dsdn_name_form(text, DSDN_NAME_NFC);
-    if (!composed) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the reference");
-    rc = dsdn_reference_from_text(key, genesis, composed, hash, error);
-    free(composed);
+    char *text;
+    int rc = client_reference_text(given, &text, error);
+    if (!rc) rc = dsdn_reference_from_text(key, genesis, text, hash, error);
+    free(text);
     return rc;
 }
 

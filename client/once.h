@@ -11,9 +11,12 @@
 
 enum { ONCE_SIGNATURES_MAX = 16 }; /* each but the last has lost its nonce to another process */
 
-/* The hash of a reference as a user gave it.  "é" is one code point or two, depending on where it was typed,
- * so the text is brought into Normalization Form C first. */
-int client_reference_hash(const struct dsdn_sign_key *key, const uint8_t genesis[32], const char *text,
+/* The text that counts of a reference as a user gave it: trimmed, and in Normalization Form C, because "é" is
+ * one code point or two, depending on where it was typed.  The caller frees *text. */
+int client_reference_text(const char *given, char **text, struct dsdn_error *error);
+
+/* The hash that the log remembers of that text. */
+int client_reference_hash(const struct dsdn_sign_key *key, const uint8_t genesis[32], const char *given,
                           uint8_t hash[32], struct dsdn_error *error);
 
 /* agent_send for a draft that gets this reference.  *first is the batch of an earlier transaction whose

@@ -5,6 +5,8 @@
  *     secret = the author's Ed25519 signature of H("dsdn/refkey/1", genesis)
  *     hash   = H("dsdn/ref/1", secret || trimmed text)
  *
+ * The text must be in Unicode Normalization Form C, which client/once.h sees to.
+ *
  * Texts are easy to guess, so the secret keeps outsiders from trying them.  It is a signature and not the
  * seed, so that a key in a file and the same key in a hardware module agree.  Never store or show it.
  *

@@ -1,10 +1,10 @@
 #include "apps/dsdn/ledger_reference.h"
 
+#include "client/once.h"
 #include "log/batch.h"
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/private_dir.h"
-#include "log/reference.h"
 #include "net/clock.h"
 
 #include <errno.h>
@@ -30,13 +30,13 @@ static int take_turn(int lock, const uint8_t name[32], uint64_t end_ms, const ch
 }
 
 static bool choose_file(struct ledger_reference *r, const struct options *o, const uint8_t genesis[32],
-                        struct dsdn_view text, uint8_t hash[32])
+                        const char *text, uint8_t hash[32])
 {
     char name[NAME_CAP] = "sent/";
     struct dsdn_sha256 sum;
     dsdn_sha256_init(&sum);
     dsdn_sha256_update(&sum, genesis, 32);
-    dsdn_sha256_update(&sum, text.bytes, text.len);
+    dsdn_sha256_update(&sum, text, strlen(text));
     dsdn_sha256_final(&sum, hash);
     dsdn_hex_encode(hash, 32, name + strlen(name));
     return options_home(o, name, r->path, sizeof r->path);
@@ -49,7 +49,7 @@ bool ledger_reference_has_folder(const struct options *o)
 }
 
 /* A file that cannot be looked at counts, so that opening it says why. */
-static bool may_have_file(const struct options *o, const uint8_t genesis[32], struct dsdn_view text)
+static bool may_have_file(const struct options *o, const uint8_t genesis[32], const char *text)
 {
     struct ledger_reference r;
     uint8_t hash[32];
@@ -59,9 +59,11 @@ static bool may_have_file(const struct options *o, const uint8_t genesis[32], st
 
 bool ledger_reference_is_stored(const struct options *o, const uint8_t genesis[32], const char *text)
 {
-    struct dsdn_view trimmed;
-    return may_have_file(o, genesis, (struct dsdn_view){(const uint8_t *)text, strlen(text)}) ||
-           (!dsdn_reference_trim(text, strlen(text), &trimmed, NULL) && may_have_file(o, genesis, trimmed));
+    char *canonical; /* if there is none, opening says why */
+    const bool is_stored = client_reference_text(text, &canonical, NULL) ||
+                           may_have_file(o, genesis, canonical) || may_have_file(o, genesis, text);
+    free(canonical);
+    return is_stored;
 }
 
 int ledger_reference_open(struct ledger_reference *r, const struct options *o, const uint8_t genesis[32],
@@ -69,12 +71,13 @@ int ledger_reference_open(struct ledger_reference *r, const struct options *o, c
 {
     char folder[PATH_MAX], lock[PATH_MAX], untrimmed[PATH_MAX];
     uint8_t hash[32];
-    struct dsdn_view trimmed;
-    int rc = dsdn_reference_trim(text, strlen(text), &trimmed, error);
+    char *canonical;
+    int rc = client_reference_text(text, &canonical, error);
     if (rc) return rc;
-    bool fits = choose_file(r, o, genesis, (struct dsdn_view){(const uint8_t *)text, strlen(text)}, hash);
+    bool fits = choose_file(r, o, genesis, text, hash);
     memcpy(untrimmed, r->path, sizeof untrimmed);
-    fits = fits && choose_file(r, o, genesis, trimmed, hash);
+    fits = fits && choose_file(r, o, genesis, canonical, hash);
+    free(canonical);
     if (!fits || !options_home(o, "sent", folder, sizeof folder) ||
         !options_home(o, "sent/lock", lock, sizeof lock))
         return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");

@@ -1,7 +1,7 @@
 /* ledger_reference.h: the references that a home remembers, because the ledger's log could not.
  *
  * Each is a file in HOME/sent with the signed transaction, so that a repetition submits the same bytes.  It
- * is named by the hash of the genesis and the trimmed reference, is durable before it is submitted, and is
+ * is named by the hash of the genesis and client_reference_text, is durable before it is submitted, and is
  * kept for ever.  Commands with the same reference take turns, by a lock on one byte of HOME/sent/lock. */
 #ifndef DSDN_APPS_DSDN_LEDGER_REFERENCE_H
 #define DSDN_APPS_DSDN_LEDGER_REFERENCE_H

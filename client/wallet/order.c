@@ -1,9 +1,9 @@
 /* order.c: reads a wallet command, and finds whom it names. */
 #include "client/wallet/plan.h"
 
+#include "client/once.h"
 #include "client/operator/operator.h"
 #include "log/hash.h"
-#include "log/reference.h"
 #include "log/text/number.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
@@ -73,10 +73,10 @@ int wallet_read(const struct wallet_request *r, struct wallet_order *order, stru
     int rc = DSDN_OK;
     *order = (struct wallet_order){.request = *r};
     if (r->reference) {
-        struct dsdn_view trimmed;
-        rc = dsdn_reference_trim(r->reference, strlen(r->reference), &trimmed, error);
-        if (rc) return rc;
-        dsdn_sha256(trimmed.bytes, trimmed.len, order->reference);
+        char *text;
+        if ((rc = client_reference_text(r->reference, &text, error))) return rc;
+        dsdn_sha256(text, strlen(text), order->reference);
+        free(text);
     }
     if (r->memo) {
         const char *text = r->memo;

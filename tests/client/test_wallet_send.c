@@ -7,128 +7,13 @@
  --wrap=wallet_replay */
 /* The wallet applies a request at most once, however often it is interrupted and repeated
  * (client/wallet/wallet.h), and the transactions of the market (client/wallet/trade.h). */
-#include "tests/support/client_rig.h"
+#include "tests/client/wallet_rig.h"
 
 #include "client/operator/operator.h"
 #include "client/wallet/node_stats.h"
-#include "client/wallet/outbox.h"
 #include "client/wallet/trade.h"
 #include "roles/book/book.h"
 #include "roles/book/queries.h"
-#include "views/address.h"
-
-enum { GAS_PRICE = 20, VALIDATOR = 8, WORKER = 9 };
-
-static struct printed printed;
-static struct preview preview;
-static bool dry_run;
-static int answer; /* to the question after the preview */
-
-static void open_network(uint8_t major)
-{
-    const struct dsdn_sign_key key = key_of(VALIDATOR);
-    const struct dsdn_rec_validator_entry validator = {key.public_key, {0, 100000 * TOKEN}, {(const uint8_t *)"one", 3}};
-    rig_begin();
-    rent_open(&chain, (struct chain_options){.version = major,
-                                             .parameters = {{"clock_step_ms", NEVER_LATE}, {"gas_price_min", GAS_PRICE}},
-                                             .validator_cnt = 1,
-                                             .validators = &validator});
-    chain.unchecked = true;
-    rig_become(BOB);
-    dry_run = false;
-    answer = DSDN_OK;
-}
-
-static int set_up(void **unused)
-{
-    (void)unused;
-    open_network(NEWEST_MAJOR);
-    return 0;
-}
-
-/* There the home remembers references. */
-static int set_up_7(void **unused)
-{
-    (void)unused;
-    open_network(7);
-    return 0;
-}
-
-static int tear_down(void **unused)
-{
-    printed_free(&printed);
-    return rig_end(unused);
-}
-
-static int confirm(struct dsdn_error *error)
-{
-    return answer ? dsdn_fail(error, answer, "declined") : DSDN_OK;
-}
-
-static struct wallet_dialogue begin_command(void)
-{
-    rig.notices[0] = 0;
-    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
-    const struct report *r = printed_open(&printed);
-    return (struct wallet_dialogue){*r, r->out, dry_run, confirm};
-}
-
-static int end_command(int rc)
-{
-    return agent_end(rig.client, printed_close(&printed, rc));
-}
-
-static int send_request(struct wallet_request request)
-{
-    struct wallet_order order;
-    int rc = wallet_read(&request, &order, no_error());
-    if (rc) return rc;
-    const struct wallet_dialogue d = begin_command();
-    return end_command(wallet_send(rig.client, &order, &d, &preview, no_error()));
-}
-
-static int pay(int to, const char *amount, const char *reference)
-{
-    char address[ADDRESS_TEXT_LEN];
-    return send_request((struct wallet_request){.kind = PREVIEW_PAY, .target = address_text(rig_key(to), address), .value = amount, .reference = reference});
-}
-
-static int bump(const char *id)
-{
-    return send_request((struct wallet_request){.kind = PREVIEW_BUMP, .target = id});
-}
-
-static int show(const char *id)
-{
-    const struct wallet_dialogue d = begin_command();
-    return end_command(wallet_show(rig.client, id, &d.report, no_error()));
-}
-
-struct id {
-    char text[65];
-};
-
-/* Of the transaction that the last command has signed. */
-static struct id signed_id(void)
-{
-    struct id id;
-    assert_int_equal(sscanf(rig.notices, "signed transaction %64s", id.text), 1);
-    return id;
-}
-
-/* The coordinator holds the payment, and the command times out. */
-static struct id pay_in_vain(int to, const char *amount, const char *reference)
-{
-    rig.stalled = true;
-    fails(INCOMPLETE, "Repeating this command is safe", pay(to, amount, reference));
-    rig.stalled = false;
-    return signed_id();
-}
-
-static uint64_t tokens_received(int person)
-{
-    return chain_balance(&chain, person) / TOKEN - 1000;
-}
 
 /* ---- repetitions ---- */
 
@@ -293,17 +178,6 @@ static void a_reference_is_paid_once_for_ever(void **unused)
     assert_int_equal(tokens_received(CAROL), 2);
 }
 
-static void bob_spends_most_of_it_elsewhere(void)
-{
-    chain.nonces[BOB] = 10;
-    gives(OK, chain_transfer(&chain, BOB, rig_key(ALICE), 990 * TOKEN));
-}
-
-static void bob_uses_his_nonce_elsewhere(void)
-{
-    rig_transfer(BOB, rig_key(ALICE), 1);
-}
-
 static void a_payment_that_failed_or_was_overtaken_can_be_repeated(void **unused)
 {
     (void)unused;
@@ -394,16 +268,6 @@ static void a_transaction_is_found_in_the_wallet_or_the_log(void **unused)
     succeeds(show(id.text));
     assert_has(printed.text, "applied in batch 1 (final)");
     fails(NOT_FOUND, "not in the log", show("00000000"));
-}
-
-static size_t count_records(int author, const uint8_t genesis[32], uint64_t now_ms)
-{
-    struct outbox box;
-    succeeds(outbox_load(&box, rig.home.text, genesis, rig_key(author), now_ms, no_error()));
-    for (size_t i = 1; i < box.cnt; i++) assert_true(box.entries[i - 1].signed_ms < box.entries[i].signed_ms);
-    size_t cnt = box.cnt;
-    outbox_free(&box);
-    return cnt;
 }
 
 static void records_without_a_reference_are_kept_for_thirty_days(void **unused)
@@ -677,13 +541,6 @@ static void lower_feature_levels_have_no_market_and_no_bumps(void **unused)
 
 /* ---- older history, and limits of the market ---- */
 
-static bool pruned;
-
-INSTEAD(int, wallet_trace, (const struct wallet_log *log, uint64_t since, struct transaction *tx, ERROR))
-{
-    return pruned ? wallet_fail_pruned(log, why) : __real_wallet_trace(log, since, tx, why);
-}
-
 static void without_history_only_a_payment_that_was_shown_is_known(void **unused)
 {
     (void)unused;
@@ -850,136 +707,6 @@ static void a_month_needs_the_log_from_its_first_millisecond(void **unused)
     fails(USAGE, "does not pay", STATS(.month = "1970-02"));
 }
 
-/* ---- references that the log remembers ---- */
-
-static void lose_records(void)
-{
-    const struct path dir = sub(&rig.home, "wallet");
-    char moved[sizeof dir.text + 16];
-    static unsigned cnt;
-    (void)snprintf(moved, sizeof moved, "%s.%u", dir.text, cnt++);
-    assert_true(rename(dir.text, moved) == 0 || errno == ENOENT);
-}
-
-static void the_log_remembers_a_payment_for_any_home(void **unused)
-{
-    static const char *const amounts[] = {"1", "2usd", "all"};
-    char stranger[65];
-    (void)unused;
-    memcpy(stranger, hex_of(rig_key(WORKER + 1), 64), sizeof stranger);
-    for (size_t i = 0; i < 3; i++) {
-        struct wallet_request r = {PREVIEW_PAY, stranger, amounts[i], .reference = amounts[i]};
-        rig_set_token_price(50000000);
-        succeeds(send_request(r));
-        assert_int_equal(chain_balance(&chain, BOB), preview.after);
-        const struct id id = signed_id();
-        const uint64_t left = preview.after;
-        lose_records();
-        succeeds(send_request(r));
-        assert_has(printed.json.bytes, "\"repeated\":true");
-        assert_has(printed.text, id.text);
-        r.value = "3usd";
-        fails(USAGE, "another recipient or amount", send_request(r));
-        fails(USAGE, "another recipient or amount", pay(CAROL, amounts[i], amounts[i]));
-        assert_int_equal(chain_balance(&chain, BOB), left);
-    }
-}
-
-static void only_a_memo_is_published_as_a_plain_hash(void **unused)
-{
-    uint8_t plain[32];
-    char carol[65];
-    (void)unused;
-    dsdn_sha256("order 7", 7, plain);
-    pay_in_vain(CAROL, "1", "order 7");
-    assert_null(memmem(rig.held->bytes, rig.held->len, plain, 32));
-    rig_drop();
-    rig.stalled = true;
-    memcpy(carol, hex_of(rig_key(CAROL), 64), sizeof carol);
-    fails(INCOMPLETE, "may still be applied", send_request((struct wallet_request){PREVIEW_PAY, carol, "1", .memo = "order 7"}));
-    assert_non_null(memmem(rig.held->bytes, rig.held->len, plain, 32));
-    assert_int_equal(count_records(BOB, chain.log.genesis.hash, T0 + 99 * DAY_MS), 0);
-}
-
-static void a_rejection_uses_up_a_reference(void **unused)
-{
-    (void)unused;
-    rig.meanwhile = bob_spends_most_of_it_elsewhere;
-    fails(AUTHORITY, "rejected it: BALANCE_TOO_LOW", pay(CAROL, "20", "order 7"));
-    rig_transfer(ALICE, rig_key(BOB), 50 * TOKEN);
-    lose_records();
-    fails(AUTHORITY, "BALANCE_TOO_LOW", pay(CAROL, "20", "order 7"));
-    assert_has(printed.json.bytes, "\"repeated\":true");
-    assert_int_equal(tokens_received(CAROL), 0);
-}
-
-static void a_payment_with_a_reference_is_signed_again_if_it_loses_its_nonce(void **unused)
-{
-    (void)unused;
-    rig.meanwhile = bob_uses_his_nonce_elsewhere;
-    succeeds(pay(CAROL, "1", "order 7"));
-    assert_has(printed.json.bytes, "\"repeated\":false");
-    assert_int_equal(tokens_received(CAROL), 1);
-}
-
-static void two_homes_that_pay_at_once_pay_once(void **unused)
-{
-    (void)unused;
-    pay_in_vain(DAVE, "1", NULL); /* so that the two have different nonces */
-    const struct id id = pay_in_vain(CAROL, "1", "order 7");
-    lose_records();
-    succeeds(pay(CAROL, "1", "order 7"));
-    assert_has(printed.json.bytes, "\"repeated\":true");
-    assert_has(printed.text, id.text);
-
-    pay_in_vain(CAROL, "2", "order 8");
-    fails(USAGE, "another recipient or amount", pay(DAVE, "2", "order 8"));
-    assert_true(tokens_received(CAROL) == 3 && tokens_received(DAVE) == 1);
-    succeeds(pay(DAVE, "1", "order 9"));
-    assert_int_equal(nonce_of(BOB), 4);
-}
-
-static void without_history_the_digest_tells_a_repetition(void **unused)
-{
-    char stranger[65];
-    (void)unused;
-    memcpy(stranger, hex_of(rig_key(WORKER + 1), 64), sizeof stranger);
-    struct wallet_request r = {PREVIEW_PAY, stranger, "200", .reference = "order 7"};
-    succeeds(send_request(r));
-    lose_records();
-    pruned = true;
-    succeeds(send_request(r));
-    r.value = "201";
-    fails(INCOMPLETE, "cannot be compared", send_request(r));
-    pruned = false;
-    assert_int_equal(nonce_of(BOB), 1);
-}
-
-static void records_of_protocol_7_still_count(void **unused)
-{
-    (void)unused;
-    succeeds(pay(CAROL, "1", "order 7"));
-    pay_in_vain(CAROL, "2", "order 8");
-    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL_NEWEST;
-    succeeds(pay(CAROL, "1", "order 7"));
-    succeeds(pay(CAROL, "2", "order 8"));
-    assert_has(printed.json.bytes, "\"repeated\":true");
-    assert_int_equal(tokens_received(CAROL), 3);
-}
-
-static void a_new_home_of_a_used_key_is_refused_where_the_log_forgets(void **unused)
-{
-    (void)unused;
-    succeeds(wallet_check_home(rig.client, no_error()));
-    bob_uses_his_nonce_elsewhere();
-    for (int i = 0; i < 2; i++) fails(USAGE, "this one is new", wallet_check_home(rig.client, no_error()));
-    assert_int_equal(mkdir(sub(&rig.home, "wallet").text, 0700), 0);
-    succeeds(wallet_check_home(rig.client, no_error()));
-}
-
-#define TEST(name)   cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-#define TEST_7(name) {#name " under protocol 7", name, set_up_7, tear_down, NULL}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1019,14 +746,6 @@ int main(void)
         TEST(the_tier_and_the_programs_tell_orders_apart),
         TEST_7(a_record_has_a_fixed_layout_and_keeps_the_reference_to_itself),
         TEST_7(a_bump_keeps_the_reference),
-        TEST(the_log_remembers_a_payment_for_any_home),
-        TEST(only_a_memo_is_published_as_a_plain_hash),
-        TEST(a_rejection_uses_up_a_reference),
-        TEST(a_payment_with_a_reference_is_signed_again_if_it_loses_its_nonce),
-        TEST(two_homes_that_pay_at_once_pay_once),
-        TEST(without_history_the_digest_tells_a_repetition),
-        TEST_7(records_of_protocol_7_still_count),
-        TEST_7(a_new_home_of_a_used_key_is_refused_where_the_log_forgets),
         TEST(a_month_needs_the_log_from_its_first_millisecond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
