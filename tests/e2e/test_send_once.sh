@@ -51,6 +51,8 @@ for option in --no-atomic ""; do
     ends 3 send_file first pair.json --reference pair ${option:+"$option"}
     says "other events of the transaction were applied" err
 done
+for reference in $'caf\xc3\xa9' $'cafe\xcc\x81'; do ends 0 send first 0 --reference "$reference"; done
+says "sent before" err
 for _ in 1 2; do
     ends 1 send second 10 --reference invoice
     says "this home has none" err
@@ -76,7 +78,7 @@ for home in second third; do
 done
 says "sent before" err
 counts 21
-[[ ! -e second && ! -e third && ! -e fourth && $(find first/sent -type f | wc -l) = 3 ]] || fail "a reference was stored: $(find . -path '*/sent/*')"
+[[ ! -e second && ! -e third && ! -e fourth && $(find first/sent -type f | wc -l) = 4 ]] || fail "a reference was stored: $(find . -path '*/sent/*')"
 
 # ---- faulty servers
 python3 "$notes/front.py" "${address[a]}" >front.out 2>front.log &
@@ -88,6 +90,9 @@ ends 0 send first 1000 --coordinator "$front/twice"
 ends 0 send first 10000 --coordinator "$front/taken" --reference shared
 grep -q '/taken/nonce/.*count=1.* 200 ' front.log || fail "after a conflict, the sequencer has handed out no nonce"
 counts 11121
+ends 0 send first 0 --coordinator "$front/late,$front/behind"
+await grep -q 'the command has' front.log
+grep -q 'the command has waited' front.log || fail "the command has ended before the sequencer showed the batch"
 
 # ---- commands without a reference that share a key each count once
 for i in 1 2 3 4; do
