@@ -328,9 +328,8 @@ static int open_reference(struct sending *s, struct dsdn_error *error)
     if (rc) return rc;
     if (s->servers.response.status != HTTP_OK) return response_error(&s->servers.response, error);
     s->log_remembers = json_is_object(json_object_get(s->servers.response.json.root, "reference"));
-    rc = s->log_remembers
-             ? client_reference_hash(&s->key, s->draft.genesis, text, s->reference_hash, error)
-             : check_home(s, error);
+    rc = s->log_remembers ? client_reference_hash(&s->key, s->draft.genesis, text, s->reference_hash, error)
+                          : check_home(s, error);
     if (rc || (s->log_remembers && !ledger_reference_is_stored(s->options, s->draft.genesis, text)))
         return rc;
     return ledger_reference_open(&s->reference, s->options, s->draft.genesis, text, s->servers.end_ms, error);
