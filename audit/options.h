@@ -68,6 +68,8 @@ struct audit_options {
     const char *store, *objects, *published;
     const char *cosigners, *cosignatures, *keep_checkpoints, *known, *preconfirmation;
     bool allow_rejected;
+    const char *rules;
+    struct audit_list trust_approver;
     const char *confidence, *of, *checkpoints, *seed_from;
     uint64_t sample;
     const char *families, *where, *format, *table, *index, *prefix, *view, *key, *check, *root, *batches, *event, *protocol, *shape;
