@@ -63,6 +63,7 @@ struct audit_options {
     bool verify, receipts, reexecute, hashes, fingerprint, digest, perturb, json, quiet, verbose, resume, force, follow;
     const char *from, *to, *at, *roles, *genesis, *expect_root, *events_out, *state, *require, *output;
     const char *token_file, *trusted_header, *trusted_state, *trusted_validators;
+    const char *reading_key; /* the file with the key of a private ledger */
     const struct audit_token *tokens; /* all nodes that get one, up to a NULL url.  NULL: only the source does, from token_file */
     struct audit_list witness, mirror, without, inputs, set;
     const char *store, *objects, *published;
