@@ -40,6 +40,12 @@ struct coordinator_options {
     const char *standby_listen;  /* HOST:PORT where it listens as the standby; may be NULL */
     uint64_t take_over_after_s;  /* of the sequencer's silence; 0: never */
 
+    /* An auditor's server of a ledger (ledger_vouching.h) */
+    bool read_only;
+    const char *rules;                    /* file: the changes of rules that it accepts; may be NULL */
+    const char *const *trusted_approvers; /* as --trust-approver has them */
+    uint32_t trusted_approver_cnt;
+
     /* A ledger's pool (ledger_pool.h) */
     struct dsdn_view priority_keys; /* 32 bytes each, all different */
     uint64_t batch_fuel;
