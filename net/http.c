@@ -373,6 +373,7 @@ int dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_request *requ
         !add_header(&c->headers, "Expect:") ||
         (request->fresh && !add_header(&c->headers, "Cache-Control: no-cache")) ||
         (request->authorization && !add_header(&c->headers, request->authorization)) ||
+        (request->header && !add_header(&c->headers, request->header)) ||
         set_options(c, request) || curl_multi_add_handle(http->multi, c->easy)) {
         release(c);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");

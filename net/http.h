@@ -89,6 +89,7 @@ struct dsdn_http_request {
     uint64_t from; /* with `get` and `stream`: asks for the bytes from this offset on; see dsdn_http_is_partial */
     bool fresh;    /* asks caches to check their copy with the server */
     enum dsdn_http_coding coding;
+    const char *header; /* another whole header line, or NULL; copied */
 };
 
 /* dsdn_http_start begins a request.  NO_MEMORY. */

@@ -234,10 +234,43 @@ bool body_has_room(const struct request *r, size_t more)
     return !others || others + r->body_cap + more <= max - bodies;
 }
 
+static bool is_authorized(const struct request *r)
+{
+    const struct dsdn_server_options *o = &r->open.server->options;
+    return !o->authorizes || o->authorizes(o->self, &r->open);
+}
+
+/* A browser sends its preflight request without the token, and the answer says only which methods there are. */
+static bool needs_token(const struct request *r)
+{
+    return !r->preflight && !(r->route && r->route->without_token);
+}
+
+/* This refusal replaces any other, which would tell something about the routes. */
+static void check_token(struct request *r)
+{
+    if (is_authorized(r)) return;
+    r->open.envelope = DSDN_ENVELOPE_NONE; /* its audit part describes the state */
+    if (!needs_token(r)) return;
+    r->refused.status = 0;
+    dsdn_answer_header(&r->open, "WWW-Authenticate", "Bearer");
+    request_refuse(r, 401, "UNAUTHORIZED", "%s",
+                   dsdn_request_header(&r->open, "Authorization") ? "this server does not accept the token"
+                                                                  : "this server needs a token: send the header Authorization, with Bearer and the token");
+}
+
+void dsdn_server_authorize_again(struct dsdn_server *s)
+{
+    for (struct connection *c = s->connections; c; c = c->next)
+        if (c->request && !c->request->refused.status && needs_token(c->request) && !is_authorized(c->request))
+            dsdn_request_cut(&c->request->open);
+}
+
 static void choose_route(struct request *r, const struct dsdn_route *routes)
 {
     route_find(routes, r, r->method);
     envelope_check(r);
+    check_token(r);
     if (r->route && r->route->admin && !dsdn_request_is_admin(&r->open))
         request_refuse(r, 403, "NOT_LOCAL", "this route answers only direct requests from the server's own host; see --admin-from");
     const char *announced = dsdn_request_header(&r->open, "Content-Length");

@@ -80,7 +80,7 @@ static void other_method(struct request *r, const char *method, const char *allo
     }
     dsdn_answer_header(&r->open, "Access-Control-Allow-Methods", allowed);
     dsdn_answer_header(&r->open, "Access-Control-Allow-Headers",
-                       "Authorization, Content-Type, If-Match, If-None-Match, If-Range, Range, *");
+                       "Authorization, Content-Type, Dsdn-Nonce-Proof, If-Match, If-None-Match, If-Range, Range, *");
     dsdn_answer_header(&r->open, "Access-Control-Max-Age", "86400");
 }
 

@@ -89,6 +89,7 @@ struct dsdn_route {
     /* If this returns false, the table is searched as if it lacked the row.  It may read the request's headers.  May be NULL. */
     bool (*applies)(void *self, const struct dsdn_request *r);
     enum dsdn_envelope_scope envelope;
+    bool without_token; /* it also answers those whom dsdn_server_options.authorizes refuses */
 };
 
 struct dsdn_request {
@@ -138,6 +139,9 @@ struct dsdn_server_options {
     bool bulk;
     /* Writes the members of `audit`.  NULL: the server has no three-part responses. */
     void (*audit)(void *self, const struct dsdn_envelope *e, struct dsdn_text *t);
+    /* Asked as soon as a request's head is there, whatever its path.  False: it gets 401 UNAUTHORIZED, and its body is dropped, unless
+     * its route is `without_token`; then it only gets no envelope.  May be NULL. */
+    bool (*authorizes)(void *self, const struct dsdn_request *r);
 };
 
 /* dsdn_server_new listens, and raises the process' soft limit of open files to the hard one.  USAGE for a
@@ -153,6 +157,9 @@ void dsdn_server_adopt(struct dsdn_server *server, int fd, const struct sockaddr
 
 /* dsdn_server_away closes every connection and lets nobody in for so long: what a restart looks like. */
 void dsdn_server_away(struct dsdn_server *server, uint64_t ms);
+
+/* dsdn_server_authorize_again cuts off the requests under way that `authorizes` would refuse now. */
+void dsdn_server_authorize_again(struct dsdn_server *server);
 
 struct dsdn_server_stats {
     uint32_t connections, connections_max;

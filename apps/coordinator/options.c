@@ -240,6 +240,9 @@ static const struct cli_option options[] = {
     {"proxy", 0, CLI_FLAG, NULL, AT(run.proxy), 0, 0, SERVE | RUN, "COORDINATOR_PROXY", NULL,
      "the server is behind a reverse proxy: take the client's address from the end of X-Forwarded-For\n"
      "Do not use it without a proxy, because clients could then choose their address.", NULL},
+    {"api-token-file", 0, CLI_TEXT, "FILE", AT(run.api_token_file), 0, 0, SERVE | RUN, NULL, "FILE",
+     "a ledger's tokens, one a line: every route but /health, /ready and the days then needs one; a private ledger requires it\n"
+     "The file is read again when it changes. See docs/reference/ledger-api.md.", NULL},
     DAEMON_HTTPS_OPTIONS(SERVE | RUN),
     DAEMON_ADMIN_FROM(SERVE),
     {"bundles", 0, CLI_TEXT, "FILE|-", AT(run.bundles), 0, 0, SERVE | RUN, NULL, "FILE",

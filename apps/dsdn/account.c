@@ -19,7 +19,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool direct;
+    bool direct, changes;
     struct atomicity atomic;
     const char *reference;
 } own;
@@ -93,9 +93,11 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
         return dsdn_fail(error, DSDN_E_USAGE, "--direct cannot carry a --reference. Without one, the events would count again if an earlier attempt gets through");
     int rc = own.reference ? dsdn_reference_trim(own.reference, strlen(own.reference), &(struct dsdn_view){0}, error) : DSDN_OK;
     if (rc) return rc;
-    rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference}, &is_ledger, error);
+    rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference, own.changes}, &is_ledger, error);
     if (rc || is_ledger) return rc;
     if (own.atomic.on || own.atomic.off) return dsdn_fail(error, DSDN_E_USAGE, "--atomic and --no-atomic are only for a ledger; pass its module with --catalogue");
+    const char *unused = cli_first_typed("--changes --api-token-file --allow-plain-http");
+    if (unused) return dsdn_fail(error, DSDN_E_USAGE, "--%s is only for a ledger; check that --coordinator names one, and answers", unused);
     rc = session_begin(&s, options, AGENT_UPKEEP, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
         (void)fputs("note: to send to a ledger with native rules, pass its module with --catalogue FILE.so\n",
@@ -134,6 +136,7 @@ static const struct cli_option send_options[] = {
      .doc = "such as an invoice number: each reference of a key counts only once, from whichever machine\n"
             "A repetition reports the first outcome, and other events are refused. Only a hash is published. A network "
             "needs protocol 8.0.0. If a ledger has not adopted references, only this home remembers them."},
+    {"changes", 0, CLI_FLAG, NULL, CLI_OWN(own, changes), .doc = "on a ledger: print the rows that the transaction changed, as on a terminal"},
     {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
      .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out\n"
             "With a ledger's --genesis, none of the ledger's servers is needed."},
@@ -163,7 +166,7 @@ const struct cli_command send_command = {
     .doc = "Signs events with your key, submits them and waits for the outcome.  EVENTS is a JSON file with one event or an array of\n"
            "events (docs/reference/events.md).  A ledger's sequencer reports the outcome itself; native rules need --catalogue.\n"
            "A REQUEST that all have signed with `dsdn approve` is submitted as it is, at no cost to you.",
-    .options = {send_options, catalogue_option, unsafe_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {send_options, catalogue_option, ledger_token_options, unsafe_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = send_scopes,
     .own = &own,
     .run = command_send,

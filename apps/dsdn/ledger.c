@@ -17,6 +17,13 @@ enum { EXPIRY_SPREAD_MS = 1 << 20 };
 
 const struct cli_option catalogue_option[] = {CLI_CATALOGUE(0), {.name = NULL}};
 
+const struct cli_option ledger_token_options[] = {
+    {"api-token-file", 0, CLI_TEXT, "FILE", AT(api_token_file), .variable = "DSDN_API_TOKEN_FILE", .words = "FILE",
+     .doc = "the token for a ledger's servers, which a private ledger needs; the file's first is sent"},
+    {"allow-plain-http", 0, CLI_FLAG, NULL, AT(allow_plain_http),
+     .doc = "send that token to another machine without HTTPS, where the network can read it"},
+    {.name = NULL}};
+
 /* ---- which ledger ---- */
 
 /* Whether the genesis is of a ledger with this catalogue, or with any if `name` is empty. */
@@ -29,14 +36,15 @@ static bool names_catalogue(const struct dsdn_genesis *genesis, const char *name
     return !*name || profile.len == len || !profile.bytes[len] || profile.bytes[len] == '\n';
 }
 
-/* Only a ledger's servers have the route /ledger.  A storage network can do without its coordinators, so they get little time. */
+/* Only a ledger's servers have the route /ledger, or ask for a token, so none is sent yet.  A storage network can do without its coordinators, so they get little time. */
 static bool serves_ledger(const struct options *o)
 {
     enum { FAILING_S = 2, STARTING_MS = 1000 }; /* for one that answers with errors, and one that does not listen yet */
     struct ledger_servers servers;
     const int rc = ledger_servers_begin(&servers, o->coordinator, FAILING_S, NULL);
     servers.silent_end_ms = clock_ticks() + STARTING_MS;
-    const bool serves = !rc && !ledger_ask(&servers, "/ledger", "", NULL) && servers.response.status == HTTP_OK;
+    const bool answers = !rc && !ledger_ask(&servers, "/ledger", "", NULL) && servers.response.status == HTTP_OK;
+    const bool serves = answers || servers.was_unauthorized;
     ledger_servers_end(&servers);
     return serves;
 }
@@ -99,6 +107,7 @@ static int ask_rules(struct sending *s, struct dsdn_error *error)
     if (s->request.direct && (o->full || o->trusted_state)) return dsdn_fail(error, DSDN_E_USAGE, "--full and --trusted-state ask no server, so they need --genesis");
     if (!o->coordinator) return dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL of the ledger's sequencer");
     int rc = ledger_servers_begin(&s->servers, o->coordinator, o->timeout_s, error);
+    if (!rc) rc = ledger_servers_use_token(&s->servers, o, error);
     if (rc) return rc;
     memcpy(s->servers.genesis, s->genesis.hash, 32);
     s->draft.catalogue = catalogue_loaded(0);
@@ -235,6 +244,7 @@ static int report(const struct sending *s, struct dsdn_error *error)
     if (!out->is_known) return fail_unknown(s, error);
     dsdn_text_member_decimal(answer_details(), "sequence", out->sequence);
     if (s->request.reference) send_tell_repeated(out->is_repeated || s->resubmits);
+    if (sent.rejected_cnt) sending_tell_changes(s);
     if (sent.rejected_cnt)
         return dsdn_fail(
             error, DSDN_E_AUTHORITY, "event %llu.%u.%u (%s) was rejected: %s: %s%s", (unsigned long long)out->sequence, out->bundle, out->event,
@@ -243,6 +253,7 @@ static int report(const struct sending *s, struct dsdn_error *error)
             : sent.event_cnt > 1               ? "; no event of the transaction was applied" : "");
     printf("in the log: %s, %s %llu\n", COUNTED(sent.event_cnt, "event", "events"), out->is_repeated ? "batch" : "nonce",
            (unsigned long long)(out->is_repeated ? out->sequence : d->nonce));
+    sending_tell_changes(s);
     return DSDN_OK;
 }
 
@@ -286,6 +297,7 @@ int ledger_send(const struct options *o, struct ledger_request request, bool *is
     ledger_servers_end(&s.servers);
     ledger_reference_close(&s.reference);
     dsdn_text_free(&s.bundle);
+    free(s.changes);
     dsdn_draft_free(&s.draft);
     return rc;
 }

@@ -6,7 +6,7 @@
 #include "apps/dsdn/options.h"
 #include "sinks/publish/draft.h"
 
-extern const struct cli_option catalogue_option[];
+extern const struct cli_option catalogue_option[], ledger_token_options[];
 
 /* --atomic and --no-atomic */
 struct atomicity {
@@ -21,6 +21,7 @@ struct ledger_request {
     struct atomicity atomic;
     bool direct;
     const char *reference; /* may be NULL */
+    bool shows_changes;    /* also without a terminal */
 };
 
 /* Says whether `send --reference` reports an earlier transaction. */

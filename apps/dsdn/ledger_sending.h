@@ -41,6 +41,7 @@ struct sending {
         uint32_t event; /* the first rejected one */
         char code[61], message[161];
     } outcome;
+    char *changes; /* the rows that it changed, as a JSON array; NULL: no server has told them */
 };
 
 /* The highest nonce of the key in the server's state. */
@@ -53,6 +54,9 @@ uint64_t sending_choose_expiry(const struct sending *s);
 int sending_submit(struct sending *s, struct dsdn_error *error);
 /* Asks the servers until the outcome is known, or until the timeout. */
 void sending_poll_outcome(struct sending *s);
+
+/* Adds the changed rows to the answer, and prints them on a terminal or on request. */
+void sending_tell_changes(const struct sending *s);
 
 /* Without a server, it needs the genesis. */
 int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error *error);

@@ -55,6 +55,19 @@ int ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t ti
     return dsdn_http_new(0, &s->http, error);
 }
 
+int ledger_servers_use_token(struct ledger_servers *s, const struct options *o, struct dsdn_error *error)
+{
+    if (!o->api_token_file) return DSDN_OK;
+    for (const struct ledger_server *to = s->list; to < s->list + s->cnt; to++)
+        if (!o->allow_plain_http && dsdn_http_exposed(to->url))
+            return dsdn_fail(
+                error, DSDN_E_USAGE,
+                "the token would go to %.200s unencrypted, so nothing was sent; use https://, or "
+                "--allow-plain-http on a network that you trust",
+                to->url);
+    return api_token_header(o->api_token_file, s->authorization, error);
+}
+
 void ledger_servers_end(struct ledger_servers *s)
 {
     ledger_abandon(s);
@@ -76,7 +89,8 @@ int ledger_start(struct ledger_servers *s, struct ledger_server *to, const struc
     to->silent_ms = request->silent_ms;
     const bool is_post = request->body.bytes;
     const struct dsdn_http_request http = {.url = url,
-                                           .authorization = request->authorization,
+                                           .authorization = *s->authorization ? s->authorization : NULL,
+                                           .header = request->header,
                                            .body = request->body,
                                            .timeout_ms = PATIENCE_MAX_MS,
                                            .get = !is_post,
@@ -118,6 +132,24 @@ static void read_genesis(struct ledger_server *server)
     dsdn_json_unload(&state);
 }
 
+static int fail_unauthorized(struct ledger_servers *s, struct dsdn_error *error)
+{
+    s->was_unauthorized = true;
+    if (*s->authorization)
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s does not accept the token of --api-token-file", s->url);
+    return dsdn_fail(error, DSDN_E_USAGE, "%.200s needs a token; pass it with --api-token-file", s->url);
+}
+
+static int read_response(struct ledger_servers *s, const struct ledger_server *from,
+                         const struct dsdn_http_answer *answer, struct dsdn_error *error)
+{
+    const bool has_answered = answer->end == DSDN_HTTP_ANSWERED;
+    if (has_answered && answer->status == HTTP_UNAUTHORIZED) return fail_unauthorized(s, error);
+    if (has_answered && is_foreign(s, from->genesis))
+        return dsdn_fail(error, DSDN_E_IO, "%.200s has another ledger", from->url);
+    return response_take(from->url, from->wanted.member ? &from->wanted : NULL, answer, &s->response, error);
+}
+
 static int take_response(struct ledger_servers *s, struct ledger_server *from,
                          const struct dsdn_http_answer *answer, struct dsdn_error *error)
 {
@@ -127,10 +159,7 @@ static int take_response(struct ledger_servers *s, struct ledger_server *from,
     /* One of several that is silent may only be slow. */
     if (answer->end == DSDN_HTTP_ANSWERED || (answer->end == DSDN_HTTP_TIMEOUT && s->cnt > 1))
         s->silent_end_ms = s->end_ms;
-    const int rc = answer->end == DSDN_HTTP_ANSWERED && is_foreign(s, from->genesis)
-                       ? dsdn_fail(error, DSDN_E_IO, "%.200s has another ledger", from->url)
-                       : response_take(from->url, from->wanted.member ? &from->wanted : NULL, answer,
-                                       &s->response, error);
+    const int rc = read_response(s, from, answer, error);
     end_call(s, from);
     return rc;
 }
@@ -180,14 +209,40 @@ static struct ledger_server *best_server(struct ledger_servers *s)
     return best;
 }
 
+/* Gives the reason of each server.  Waiting does not help against a refused token. */
+static int fail_everywhere(const struct ledger_servers *s, struct dsdn_error *error)
+{
+    char reasons[sizeof error->message - sizeof "; and 18446744073709551615 more"] = "";
+    size_t len = 0, unnamed = 0;
+    int code = DSDN_E_IO;
+    for (const struct ledger_server *server = s->list; server < s->list + s->cnt; server++) {
+        const char *why = server->why.message;
+        if (server->why.code == DSDN_E_USAGE) code = DSDN_E_USAGE;
+        if (!*why) continue;
+        if (len && len + strlen("; ") + strlen(why) >= sizeof reasons)
+            unnamed++;
+        else
+            len += (size_t)snprintf(reasons + len, sizeof reasons - len, "%s%s", len ? "; " : "", why);
+    }
+    return unnamed ? dsdn_fail(error, code, "%s; and %zu more", reasons, unnamed)
+                   : dsdn_fail(error, code, "%s", reasons);
+}
+
+static int fail_unavailable(const struct ledger_servers *s, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const int rc = response_error(&s->response, &why);
+    return dsdn_fail(error, rc, "%.150s: %.200s", s->url, why.message);
+}
+
 /* IO: none is usable now. */
 static int choose_server(struct ledger_servers *s, struct dsdn_error *error)
 {
-    struct dsdn_error last = DSDN_ERROR_INIT;
     struct ledger_server *from, *best = NULL;
     int rc = DSDN_OK;
     for (size_t i = 0; i < s->cnt && !rc; i++) {
         s->list[i].rank = RANK_FAILED;
+        s->list[i].why = (struct dsdn_error)DSDN_ERROR_INIT;
         rc = ledger_start(s, &s->list[i], &(struct ledger_call){"/ledger", .silent_ms = s->patience_ms},
                           error);
     }
@@ -198,22 +253,21 @@ static int choose_server(struct ledger_servers *s, struct dsdn_error *error)
             if (failed) rc = dsdn_fail(error, failed, "%s", why.message);
             continue;
         }
-        if (!failed && is_unavailable(s)) failed = response_error(&s->response, &why);
-        if (failed) last = why;
+        if (!failed && is_unavailable(s)) failed = fail_unavailable(s, &why);
+        if (failed) from->why = why;
         from->rank = failed ? RANK_FAILED : rank_of_answer(s);
         best = best_server(s);
     }
     ledger_abandon(s);
     s->chosen = rc ? NULL : best;
-    return rc || best ? rc : dsdn_fail(error, DSDN_E_IO, "%s", last.message);
+    return rc || best ? rc : fail_everywhere(s, error);
 }
 
-int ledger_ask_once(struct ledger_servers *s, const char *path, const char *authorization,
-                    struct dsdn_error *error)
+int ledger_ask_once(struct ledger_servers *s, const char *path, const char *header, struct dsdn_error *error)
 {
     struct ledger_server *from = NULL;
     int rc = ledger_start(s, s->chosen,
-                          &(struct ledger_call){path, .authorization = authorization,
+                          &(struct ledger_call){path, .header = header,
                                                 .silent_ms = s->cnt > 1 ? s->patience_ms : PATIENCE_MAX_MS},
                           error);
     while (!rc && !from) rc = ledger_await(s, &from, error);

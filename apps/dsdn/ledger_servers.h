@@ -10,9 +10,17 @@
 #define DSDN_APPS_DSDN_LEDGER_SERVERS_H
 
 #include "apps/cli/request.h"
+#include "apps/dsdn/options.h"
+#include "net/api_token.h"
 #include "net/http.h"
 
-enum { HTTP_OK = 200, HTTP_NOT_FOUND = 404, HTTP_TOO_MANY = 429, HTTP_SERVER_ERROR = 500 };
+enum {
+    HTTP_OK = 200,
+    HTTP_UNAUTHORIZED = 401,
+    HTTP_NOT_FOUND = 404,
+    HTTP_TOO_MANY = 429,
+    HTTP_SERVER_ERROR = 500
+};
 enum { LEDGER_POLL_MS = 100, LEDGER_PATIENCE_MS = 2000 };
 
 struct ledger_call {
@@ -20,7 +28,7 @@ struct ledger_call {
     struct dsdn_view body;     /* without bytes: GET.  It must live until the request ends. */
     struct wanted_line wanted; /* without a member: the response is one JSON value */
     uint32_t silent_ms;        /* it fails when the server has been silent for so long */
-    const char *authorization; /* a whole header line, or NULL */
+    const char *header;        /* a whole header line, or NULL */
 };
 
 struct ledger_server {
@@ -32,6 +40,7 @@ struct ledger_server {
     /* From its last answer to GET /ledger. */
     enum ledger_rank { RANK_FAILED, RANK_NO_LEDGER, RANK_STALE, RANK_STANDBY, RANK_SEQUENCER } rank;
     uint8_t genesis[32];
+    struct dsdn_error why; /* of RANK_FAILED */
 
     /* Of the transaction that ledger_submit.c is submitting. */
     uint64_t asked_ms, again_ms;
@@ -48,20 +57,24 @@ struct ledger_servers {
     uint32_t patience_ms;           /* for one of several; it doubles while all are silent */
     const char *url;                /* of the request that ended last */
     struct response response;       /* to that request */
+    char authorization[API_TOKEN_HEADER_CAP]; /* the header line of every request; empty: none */
+    bool was_unauthorized;                    /* some request has got 401, which fails with USAGE */
 };
 
 /* `urls` are separated by commas.  ledger_servers_end is due after a failure too, and takes a zeroed struct.
  */
 int ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t timeout_s,
                          struct dsdn_error *error);
+/* From now on, requests carry the token of --api-token-file, if that is given.  USAGE if it could be
+ * overheard. */
+int ledger_servers_use_token(struct ledger_servers *s, const struct options *o, struct dsdn_error *error);
 void ledger_servers_end(struct ledger_servers *s);
 
 /* Requests ROUTE followed by NAME from the best server, and repeats that while the servers restart or are
  * busy.  No request may be under way. */
 int ledger_ask(struct ledger_servers *s, const char *route, const char *name, struct dsdn_error *error);
 /* One attempt at the server that ledger_ask has just used. */
-int ledger_ask_once(struct ledger_servers *s, const char *path, const char *authorization,
-                    struct dsdn_error *error);
+int ledger_ask_once(struct ledger_servers *s, const char *path, const char *header, struct dsdn_error *error);
 
 /* ---- requests side by side ---- */
 

@@ -60,6 +60,9 @@ static bool read_outcome(struct sending *s)
         .event = (uint32_t)ledger_answer_number(servers, "event")};
     (void)snprintf(out->code, sizeof out->code, "%s", ledger_answer_text(servers, "code"));
     (void)snprintf(out->message, sizeof out->message, "%s", ledger_answer_text(servers, "message"));
+    const json_t *changes = json_object_get(servers->response.json.root, "changes");
+    free(s->changes);
+    s->changes = json_is_array(changes) ? json_dumps(changes, JSON_COMPACT | JSON_ENSURE_ASCII) : NULL;
     return out->is_known;
 }
 
@@ -235,7 +238,7 @@ static uint64_t lease_nonce(struct sending *s)
 {
     enum { WORKER_LEN = 16, SIGNED_LEN = WORKER_LEN + 8, VALID_MS = 60000, LONG_PATH_CAP = 128 };
     uint8_t proof[SIGNED_LEN + 64], digest[32];
-    char author[65], path[LONG_PATH_CAP], header[32 + 2 * sizeof proof] = "Authorization: Bearer ";
+    char author[65], path[LONG_PATH_CAP], header[32 + 2 * sizeof proof] = "Dsdn-Nonce-Proof: ";
     struct dsdn_sha256 sum;
     randombytes_buf(proof, WORKER_LEN);
     dsdn_store64(proof + WORKER_LEN, s->server_ms + (clock_ticks() - s->server_ticks) + VALID_MS);

@@ -32,6 +32,8 @@ struct options {
     const char *exclude_from;
     const char *trusted_header, *trusted_state;
     bool full;
+    const char *api_token_file; /* of a ledger */
+    bool allow_plain_http;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
     uint64_t copies, offset, len, timeout_s, gas_price, read_budget, days;
     uint64_t min_days; /* 0: not given, as for days and copies */

@@ -74,7 +74,9 @@ static bool read_number(struct reader *r, const struct dsdn_field *f, json_t *v,
 {
     const struct dsdn_kind_info *kind = &dsdn_kinds[f->kind];
     int64_t number, min = kind->is_signed ? INT32_MIN : 0, max = (int64_t)dsdn_field_max(f);
-    if (!dsdn_json_integer(v, min, max, &number))
+    if (max == 1 && json_is_boolean(v))
+        number = json_is_true(v);
+    else if (!dsdn_json_integer(v, min, max, &number))
         return bad(r, path, "expected a whole number from %lld to %lld", (long long)min, (long long)max);
     uint8_t *to = take(r, path, kind->width);
     if (to) memcpy(to, &number, kind->width);

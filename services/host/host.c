@@ -25,8 +25,9 @@ enum { READING_PASSES_MS = 3000 /* a shorter interruption is not logged */ };
 
 /* ---- the log ---- */
 
-static void log_event(const struct dsdn_lines *lines, const struct dsdn_follow_event *e)
+static void log_event(const struct host *h, const struct dsdn_follow_event *e)
 {
+    const struct dsdn_lines *lines = &h->lines;
     char text[1024];
     if (e->kind == DSDN_FOLLOW_APPLIED) {
         dsdn_line(lines, DSDN_DEBUG, "log", "applied %llu: %u event%s%s", (unsigned long long)e->sequence, e->events,
@@ -35,7 +36,8 @@ static void log_event(const struct dsdn_lines *lines, const struct dsdn_follow_e
         dsdn_line(lines, DSDN_WARN, "log", "rolled back from batch %llu to %llu", (unsigned long long)e->from,
                   (unsigned long long)e->sequence);
     } else if (e->kind == DSDN_FOLLOW_EVIDENCE || e->kind == DSDN_FOLLOW_ALARM || e->kind == DSDN_FOLLOW_HALTED) {
-        dsdn_error_format(&e->error, text, sizeof text);
+        const struct dsdn_error shown = host_shown(h, e->error);
+        dsdn_error_format(&shown, text, sizeof text);
         dsdn_line(lines, DSDN_ERROR_LINE, "log", "%s: %s", dsdn_follow_event_name(e->kind), text);
     }
 }
@@ -49,7 +51,7 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
     if (e->kind == DSDN_FOLLOW_SETTLED && h->shelf) (void)dsdn_shelf_settled(h->shelf, e->sequence, NULL);
     if (h->service->event) h->service->event(h, e);
     feed_add_event(h->feed, e);
-    log_event(&h->lines, e);
+    log_event(h, e);
 }
 
 static void on_height(void *self, const struct dsdn_da_height *height)
@@ -464,6 +466,7 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     bool opened = !rc;
     if (opened) rc = service->open(h, error);
     if (!rc) rc = run_loop(h, error);
+    if (rc && error) *error = host_shown(h, *error);
     if (h->follower.follow && h->follower.options.replaced) rc = log_damage_mark(options->data, rc, error);
     if (rc == DSDN_E_IO && error && options->data && strncmp(error->file, options->data, strlen(options->data)) == 0)
         error_add_remedy(error, "check the disk and the permissions of --data");

@@ -69,6 +69,10 @@ struct service {
     bool (*lags)(const void *self);
     /* Answers a request that needs a state while there is none.  False: the host answers. */
     bool (*refuse)(struct dsdn_request *r);
+    /* dsdn_server_options.authorizes */
+    bool (*authorizes)(void *self, const struct dsdn_request *r);
+    /* Called with an error before it is shown; see host_shown.  It may replace the message. */
+    void (*withhold)(const void *self, struct dsdn_error *why);
 
     /* At every tick while the phase is HOST_LIVE: all decisions that are derived from the state belong here. */
     int (*duties)(void *self, struct dsdn_error *error);
@@ -196,6 +200,13 @@ int host_listen_again(struct host *h, const char *option, const char *address, c
  * the peer network listens there already, it shares that port.  The service's `close` frees it.  port may be NULL. */
 int host_listen_rpc(struct host *host, const struct dsdn_sign_key *key, const char *address, struct dsdn_carry_options options,
                     struct dsdn_carry **carrier, uint16_t *port, struct dsdn_error *error);
+
+/* An error that may quote events, rows or rules, as it may be logged. */
+static inline struct dsdn_error host_shown(const struct host *host, struct dsdn_error why)
+{
+    if (host->service->withhold) host->service->withhold(host, &why);
+    return why;
+}
 
 static inline const char *host_scheme(const struct host *host)
 {

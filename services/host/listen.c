@@ -90,6 +90,7 @@ static struct dsdn_server_options server_options(struct host *h, const struct ds
                                           .self = h,
                                           .proxy = proxy,
                                           .bulk = h->service->bulk,
+                                          .authorizes = h->service->authorizes,
                                           .admit = admit,
                                           .holds = holds,
                                           .audit = host_write_provenance,

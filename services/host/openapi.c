@@ -116,7 +116,7 @@ static void put_response(struct dsdn_text *t, const struct page *p, const char *
     dsdn_text_close(t, '}');
 }
 
-static void put_operation(struct dsdn_text *t, const struct page *p, bool admin)
+static void put_operation(struct dsdn_text *t, const struct page *p, bool admin, bool needs_token)
 {
     char status[8];
     int len;
@@ -124,6 +124,7 @@ static void put_operation(struct dsdn_text *t, const struct page *p, bool admin)
     dsdn_text_member_string(t, "operationId", p->id);
     dsdn_text_member_string(t, "summary", p->doc);
     if (admin) dsdn_text_member_string(t, "description", "Administrative: only for the server's own host, and not for web pages.");
+    if (needs_token) dsdn_text_format(t, ",\"security\":[{\"token\":[]}]");
     put_parameters(t, p);
     if (p->route.body_max) put_body(t, p);
     open_key(t, "responses", '{');
@@ -153,7 +154,7 @@ static void put_paths(struct dsdn_text *t, const struct openapi *api)
         if (first != i) continue;
         open_key(t, path, '{');
         for (size_t k = i; k < cnt; k++)
-            if (describes(page_at(api, k), path)) put_operation(t, page_at(api, k), routes[k].admin);
+            if (describes(page_at(api, k), path)) put_operation(t, page_at(api, k), routes[k].admin, api->needs_token && !routes[k].without_token);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, '}');
@@ -182,13 +183,15 @@ static void on_document(void *self, struct dsdn_request *r)
                             "With ?envelope=true, ?level=0 to 3, or Accept: " JSON "; profile=" DSDN_ENVELOPE_PROFILE
                             ", each JSON response has the schema Envelope instead, and its `details` hold the response that is described here.");
     dsdn_text_close(&t, '}');
-    /* The server's URL is relative to this document, so it is right under any path prefix.  No route needs authentication. */
+    /* The server's URL is relative to this document, so it is right under any path prefix.  A route that needs a token says so itself. */
     dsdn_text_format(&t, ",\"servers\":[{\"url\":\".\"}],\"security\":[]");
     open_key(&t, "components", '{');
     open_key(&t, "schemas", '{');
     put_schemas(&t, common_schemas);
     put_schemas(&t, api->schemas);
-    close_objects(&t, 2);
+    dsdn_text_close(&t, '}');
+    if (api->needs_token) dsdn_text_format(&t, ",\"securitySchemes\":{\"token\":{\"type\":\"http\",\"scheme\":\"bearer\"}}");
+    dsdn_text_close(&t, '}');
     put_paths(&t, api);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);

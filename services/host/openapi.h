@@ -70,6 +70,7 @@ struct openapi {
     const struct page *pages;
     size_t page_cnt;
     const struct schema *schemas;
+    bool needs_token; /* for every route that is not `without_token` */
     struct dsdn_route routes[OPENAPI_ROUTES_MAX]; /* filled from the end */
 };
 

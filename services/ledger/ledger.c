@@ -51,11 +51,12 @@ int ledger_attach(struct ledger *l, struct dsdn_error *error)
                                              .lines = l->seq.lines,
                                              .data = l->seq.options->host.data,
                                              .log_dir = l->seq.follow_dir,
-                                             .first_replay_ms = FIRST_REPLAY_MS};
+                                             .first_replay_ms = FIRST_REPLAY_MS,
+                                             .is_private = ledger_is_private(l)};
     ledger_meanwhile_open(l);
     l->keys.was_sequencer |= dsdn_follow_had_sequencer(l->seq.follow, l->seq.key.public_key);
     const struct dsdn_error *damage = dsdn_follow_restart_point_damage(l->seq.follow);
-    if (damage) dsdn_line(l->seq.lines, DSDN_WARN, "log", "%s: %s", damage->file, damage->message);
+    if (damage) dsdn_line(l->seq.lines, DSDN_WARN, "log", "%s: %s", damage->file, host_shown(&l->seq.host, *damage).message);
     dsdn_follow_checkpoint_for_restarts(l->seq.follow, RESTART_BYTES);
     return outcomes_open(&options, &l->outcomes, error);
 }
@@ -96,7 +97,8 @@ static void tell_rules(struct ledger *l)
         return;
     bool unused = has_newer_rules(l, s) && !ledger_upgrade_wanted(l, s);
     l->told_version = dsdn_head(s)->version;
-    dsdn_line(l->seq.lines, unused ? DSDN_WARN : DSDN_INFO, "catalogue", "%s has rules %u%s", l->seq.catalogue->name,
+    dsdn_line(l->seq.lines, unused ? DSDN_WARN : DSDN_INFO, "catalogue", "%s has rules %u%s",
+              ledger_is_private(l) ? "the ledger" : l->seq.catalogue->name,
               DSDN_RULES_NUMBER(dsdn_head(s)->version),
               unused ? "; the module has newer ones, which take effect only with --upgrade" : "");
 }
@@ -222,6 +224,7 @@ int ledger_prepare_batches(void *self, struct dsdn_error *error)
 
 int ledger_posted(void *self, struct dsdn_error *)
 {
+    ledger_doors_turn(self);
     ledger_recall_turn(self);
     ledger_standby_turn(self);
     ledger_meanwhile_turn(self);

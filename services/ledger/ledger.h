@@ -5,6 +5,8 @@
 #include "services/ledger/ledger_alerts.h"
 #include "services/ledger/ledger_changes.h"
 #include "services/ledger/ledger_crashes.h"
+#include "services/ledger/ledger_discreet.h"
+#include "services/ledger/ledger_doors.h"
 #include "services/ledger/ledger_history.h"
 #include "services/ledger/ledger_keys.h"
 #include "services/ledger/ledger_meanwhile.h"
@@ -31,6 +33,7 @@ struct ledger {
     struct ledger_waiting waiting;
     struct nonce_counters *nonces; /* NULL: nobody has asked for any */
     struct ledger_alerts alerts;
+    struct ledger_doors doors;
     struct ledger_keys keys;
     struct ledger_standby standby;
     struct ledger_recall recall;

@@ -52,9 +52,16 @@ static bool has_kept_deadline(const struct dsdn_state *s)
 
 static void tell(struct ledger *l, enum ledger_alert_kind kind, const char *message)
 {
+    static const char *const general[ALERT_KINDS] = {[ALERT_BOOKS] = "the books do not balance",
+                                                     [ALERT_INVARIANT] = "the rows break an invariant",
+                                                     [ALERT_FAILURE] =
+                                                         "a deadline or a migration has failed"};
+    char detail[NOTE_MESSAGE_CAP + 1];
+    (void)snprintf(detail, sizeof detail, "%.*s", NOTE_MESSAGE_CAP, message);
     l->alerts.told[kind] = true;
     dsdn_line(l->seq.lines, kind == ALERT_FAILURE ? DSDN_WARN : DSDN_ERROR_LINE, "catalogue",
-              "%.*s. To do: correct the rules, and publish them with --upgrade", NOTE_MESSAGE_CAP, message);
+              "%s. To do: correct the rules, and publish them with --upgrade",
+              ledger_discreet(l, general[kind], detail));
 }
 
 static int take_note(struct ledger *l, const struct dsdn_state *s, const struct ledger_note *note,
@@ -145,14 +152,17 @@ static int check(struct ledger *l, const struct dsdn_engine *e, const struct dsd
 /* One line for a batch, and no alert, since anybody can make a faulty rule fail, and sees the outcome. */
 static void tell_failed_events(const struct ledger *l, const struct dsdn_state *s)
 {
-    char text[DSDN_RULE_FAULT_TEXT];
+    char text[DSDN_RULE_FAULT_TEXT], general[80], detail[sizeof general + sizeof text];
     uint32_t cnt, first = 0;
     const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
     while (first < cnt && faults[first].step != DSDN_STEP_EVENT) first++;
     if (first == cnt || !l->seq.host.has_state) return;
-    dsdn_line(l->seq.lines, DSDN_WARN, "catalogue", "in batch %llu, %s. It was undone%s",
-              (unsigned long long)(dsdn_head(s)->sequence - 1), dsdn_rule_fault_text(&faults[first], text),
-              first + 1 < cnt ? ", and so were further failures" : "");
+    const unsigned long long sequence = dsdn_head(s)->sequence - 1;
+    (void)snprintf(general, sizeof general, "in batch %llu, the rule of an event failed", sequence);
+    (void)snprintf(detail, sizeof detail, "in batch %llu, %s", sequence,
+                   dsdn_rule_fault_text(&faults[first], text));
+    dsdn_line(l->seq.lines, DSDN_WARN, "catalogue", "%s. It was undone%s",
+              ledger_discreet(l, general, detail), first + 1 < cnt ? ", and so were further failures" : "");
 }
 
 int ledger_alerts_batch(struct ledger *l, const struct dsdn_engine *e, const struct dsdn_prepared *batch,

@@ -39,7 +39,7 @@ static void tell_storing(struct ledger *ledger, int rc, const struct dsdn_error 
 {
     struct dsdn_trouble *storing = &ledger->changes.storing;
     if (rc)
-        dsdn_trouble_on(ledger->seq.lines, storing, "changes", why->message,
+        dsdn_trouble_on(ledger->seq.lines, storing, "changes", host_shown(&ledger->seq.host, *why).message,
                         "check the disk; subscribers must read the rows again");
     else
         dsdn_trouble_off(ledger->seq.lines, storing, "changes");

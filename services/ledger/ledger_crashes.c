@@ -17,6 +17,7 @@ struct crash {
 static struct {
     char path[PATH_MAX];
     struct crash record;
+    bool is_private; /* the names of its events must not be shown */
     const struct dsdn_prepared *volatile batch; /* NULL: none is being applied */
     const struct dsdn_op *volatile op; /* the event of a pool transaction that is being reduced, or NULL */
     uint32_t op_end;                   /* of that transaction; 0: it is not from the pool */
@@ -40,7 +41,7 @@ static void on_signal(int number)
         bool recorded = record_crash();
         dsdn_hex_encode(watch.record.transaction, 32, id);
         (void)(say("dsdn-coordinator: the module crashed in the reducer of ") &&
-               say(watch.batch->catalogue->events->events[watch.op->event].name) &&
+               say(watch.is_private ? "an event" : watch.batch->catalogue->events->events[watch.op->event].name) &&
                say(", on transaction ") && say(id) &&
                say(recorded
                        ? ". Start the coordinator again: with the same module, it drops that transaction\n"
@@ -97,6 +98,7 @@ int ledger_crashes_open(struct ledger *l, struct dsdn_error *error)
     char id[65] = "";
     (void)snprintf(watch.path, sizeof watch.path, "%s/crashes", l->seq.options->host.data);
     memcpy(watch.record.module, ledger_module_hash(l->seq.catalogue), 32);
+    watch.is_private = ledger_is_private(l);
     catch_signals();
     if (access(watch.path, F_OK) != 0) return DSDN_OK;
     int rc = dsdn_io_read_file(&dsdn_io_system, watch.path, FILE_MAX, &bytes, &len, error);

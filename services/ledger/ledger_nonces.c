@@ -8,7 +8,6 @@
 #include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
-#include <strings.h>
 
 enum { KEY, COUNT, ABOVE }; /* parameters of the route */
 enum { WORKER_LEN = 16, PROOF_AT_UNTIL = WORKER_LEN, PROOF_AT_SIGNATURE = PROOF_AT_UNTIL + 8 };
@@ -208,12 +207,10 @@ static bool is_current(const struct ledger *l, uint64_t until_ms)
 /* It is not in the URL, because proxies log that. */
 static bool read_proof(const struct dsdn_request *r, uint8_t proof[PROOF_LEN])
 {
-    static const char scheme[] = "Bearer ";
-    const char *text = dsdn_request_header(r, "Authorization");
+    const char *text = dsdn_request_header(r, "Dsdn-Nonce-Proof");
     size_t len = 0;
-    if (!text || strncasecmp(text, scheme, strlen(scheme)) != 0) return false;
-    text += strlen(scheme);
-    return !sodium_hex2bin(proof, PROOF_LEN, text, strlen(text), nullptr, &len, nullptr) && len == PROOF_LEN;
+    return text && !sodium_hex2bin(proof, PROOF_LEN, text, strlen(text), nullptr, &len, nullptr) &&
+           len == PROOF_LEN;
 }
 
 static void serve_with_proof(struct ledger *l, struct dsdn_request *r)
@@ -227,7 +224,7 @@ static void serve_with_proof(struct ledger *l, struct dsdn_request *r)
         dsdn_answer_error(r, 400, "PARAMETER", "above must be below 2^63");
     else if (!read_proof(r, proof))
         dsdn_answer_error(r, 400, "PARAMETER",
-                          "count needs the header Authorization, with Bearer and a proof of 176 hex digits");
+                          "count needs the header Dsdn-Nonce-Proof, with a proof of 176 hex digits");
     else if (!l->seq.host.has_state)
         dsdn_answer_error(r, 503, "CATCHING_UP", "the server is still reading the log");
     else if (!serve_takes_bundles(&l->seq))

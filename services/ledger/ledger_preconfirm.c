@@ -66,9 +66,10 @@ static bool on_origin(void *self, uint64_t height, struct dsdn_origin *origin)
 
 static void on_refused(void *self, uint64_t sequence, const struct dsdn_error *why)
 {
-    dsdn_line(((const struct ledger *)self)->seq.lines, DSDN_WARN, "sequencer",
+    const struct ledger *l = self;
+    dsdn_line(l->seq.lines, DSDN_WARN, "sequencer",
               "batch %" PRIu64 " of the previous sequencer is not valid, so its preconfirmations lapse: %s",
-              sequence, why->message);
+              sequence, ledger_discreet(l, dsdn_error_text(why->code), why->message));
 }
 
 static void make_path(const struct ledger *l, char path[PATH_MAX])

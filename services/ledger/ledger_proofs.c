@@ -98,12 +98,22 @@ static void free_state(struct dsdn_request *r)
     free(r->state);
 }
 
+/* A checkpoint has plain rows, and the list of checkpoints has roots, which would confirm a guess of them. */
+static bool tells_of_rows(const char *name)
+{
+    return strcmp(name, DAYS_CHECKPOINTS) == 0 || strstr(name, ".checkpoint");
+}
+
 void ledger_serve_days(void *self, struct dsdn_request *r)
 {
     const struct ledger *l = self;
     const char *name = r->values[0].text;
     if (strcmp(name, DAYS_GENESIS) == 0) {
         joining_genesis(self, r);
+        return;
+    }
+    if (ledger_is_private(l) && tells_of_rows(name)) {
+        dsdn_answer_error(r, 404, "NOT_FOUND", "a private ledger publishes no checkpoints");
         return;
     }
     struct file_part *part = ledger_request_state(r, sizeof *part, free_state);

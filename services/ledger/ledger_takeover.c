@@ -239,7 +239,8 @@ static bool is_fit(struct ledger *l)
         dsdn_trouble_off(l->seq.lines, &t->unfit, "standby");
         return true;
     }
-    (void)snprintf(text, sizeof text, "this standby cannot take over by itself: %.300s", why.message);
+    (void)snprintf(text, sizeof text, "this standby cannot take over by itself: %.300s",
+                   ledger_discreet(l, "its module does not fit the log", why.message));
     dsdn_trouble_on(l->seq.lines, &t->unfit, "standby", text,
                     "restart it with the newest module, or without --catalogue");
     return false;

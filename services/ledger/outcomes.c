@@ -382,7 +382,7 @@ static void replay_until(struct outcomes *o, uint64_t end_ms, struct workers *wo
     dsdn_line(
         o->options.lines, DSDN_ERROR_LINE, "outcomes",
         "old outcomes stay unknown, because the log cannot be replayed: %s. To do: restore %.200s, and restart",
-        why.message, o->options.log_dir);
+        o->options.is_private ? dsdn_error_text(rc) : why.message, o->options.log_dir);
 }
 
 static bool is_idle(const struct outcomes *o)

@@ -33,6 +33,7 @@ struct outcomes_options {
     const struct dsdn_lines *lines;
     const char *data, *log_dir;
     uint32_t first_replay_ms; /* how long opening may spend on what the file lacks */
+    bool is_private;          /* its messages must not quote the rules */
 };
 
 /* A file that cannot be used is reported, and does not prevent opening. */

@@ -9,6 +9,7 @@
 #define STAMP                                                                                                \
     "genesis:hex cursor:string next:integer final:integer height:integer now_ms:integer api:integer "        \
     "preconfirmed:{sequence:integer bundles:integer}|null no_preconfirmations:string|null stale:string|null"
+#define OPEN      .without_token = true /* only for what Celestia shows to everybody */
 #define ROW_ENTRY "table:string key:string row:object|null proof:string?"
 #define SELECTION                                                                                            \
     {"index", "query", NULL}, {"prefix", "query", NULL}, {"from", "query", NULL},                            \
@@ -21,6 +22,7 @@ static const struct page_input row_inputs[] = {{"state", "query", NULL}, {NULL, 
 static const struct page_input rows_inputs[] = {SELECTION, {"state", "query", NULL}, {NULL, NULL, NULL}};
 static const struct page_input transactions_inputs[] = {
     {"number", "query", "integer"}, {"after", "query", "integer"}, {NULL, NULL, NULL}};
+static const struct page_input nonce_inputs[] = {{"Dsdn-Nonce-Proof", "header", NULL}, {NULL, NULL, NULL}};
 static const struct page_input changes_inputs[] = {
     {"Last-Event-ID", "header", NULL}, SELECTION, {NULL, NULL, NULL}};
 
@@ -67,15 +69,17 @@ static const struct page ledger_pages[] = {
      "getLedgerClient",
      "The JavaScript client, as a module",
      PAGE_OF("text/javascript")},
-    {{GET("/" RECENT_STEP, ledger_serve_step), ALWAYS},
+    {{GET("/" RECENT_STEP, ledger_serve_step), ALWAYS, OPEN},
      "getNewestStep",
      "The newest signed Celestia header, for audits",
      PAGE_OF(BINARY)},
-    {{GET("/" RECENT_PROOFS "{height}", ledger_serve_proofs), ALWAYS, .params = {{"height", DSDN_PARAM_U64}}},
+    {{GET("/" RECENT_PROOFS "{height}", ledger_serve_proofs), ALWAYS, OPEN,
+      .params = {{"height", DSDN_PARAM_U64}}},
      "getProofs",
      "The proofs of Celestia's heights from that one on, for audits",
      PAGE_OF(BINARY)},
-    {{GET("/{file}", ledger_serve_days), NAME("file"), ALWAYS, .applies = ledger_asks_for_days}, .id = NULL},
+    {{GET("/{file}", ledger_serve_days), NAME("file"), ALWAYS, OPEN, .applies = ledger_asks_for_days},
+     .id = NULL},
     {{.method = "POST",
       .path = "/transactions",
       .answer = ledger_serve_transactions,
@@ -91,8 +95,9 @@ static const struct page ledger_pages[] = {
     {{GET("/nonce/{id}", ledger_serve_nonces), ALWAYS,
       .params = {{"id", DSDN_PARAM_ID}, {"count", DSDN_PARAM_U64}, {"above", DSDN_PARAM_U64}}},
      "getNonce",
-     "The highest nonce of a key; with count, and a proof of the key in the header Authorization, nonces that nobody else gets",
-     PAGE_JSON("{nonce:integer? pending:integer? first:integer? count:integer? shared:boolean?}")},
+     "The highest nonce of a key; with count, and a proof of the key in the header Dsdn-Nonce-Proof, nonces that nobody else gets",
+     PAGE_JSON("{nonce:integer? pending:integer? first:integer? count:integer? shared:boolean?}"),
+     .inputs = nonce_inputs},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction",
      "The position of a transaction, and its first rejected event",
@@ -107,6 +112,23 @@ static const struct page sequencer_pages[] = {
 
 static const struct schema schemas[] = {SCHEMA_CHECKPOINT, {NULL, NULL}};
 
+/* The header of the state names the newest batch, which is private. */
+static void serve_unstamped(void *self, struct dsdn_request *r)
+{
+    const struct ledger *l = self;
+    dsdn_answer_header(r, "Cache-Control", "no-store");
+    l->pages[r->route - l->routes].route.answer(self, r);
+}
+
+/* Web pages reach a private ledger through their own back end, so only its days are for any origin. */
+static void close_to_pages(struct dsdn_route *routes)
+{
+    for (struct dsdn_route *route = routes; route->method; route++) {
+        route->any_origin &= route->without_token;
+        if (route->any_origin) route->answer = serve_unstamped;
+    }
+}
+
 const struct dsdn_route *ledger_routes(struct ledger *l)
 {
     const size_t own_cnt = sizeof ledger_pages / sizeof *ledger_pages;
@@ -117,10 +139,14 @@ const struct dsdn_route *ledger_routes(struct ledger *l)
     for (size_t i = 0; i < cnt; i++) { /* what a web client needs is public, or signed */
         struct dsdn_route *route = &l->pages[i].route;
         route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_reference;
+        route->without_token |= route->answer == serve_health || route->answer == serve_ready;
+        if (route->answer == serve_ready) route->answer = ledger_serve_ready;
     }
     struct dsdn_route *routes =
         openapi_first_routes(&l->seq.serve.openapi, "dsdn-coordinator", l->pages, cnt, schemas);
     for (size_t i = 0; i < cnt; i++)
         if (routes[i].any_origin) routes[i].answer = ledger_serve_stamped;
+    if (ledger_is_private(l)) close_to_pages(routes);
+    l->seq.serve.openapi.needs_token = l->seq.options->api_token_file != nullptr;
     return l->routes = routes;
 }

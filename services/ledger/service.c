@@ -35,6 +35,7 @@ static int on_open(void *self, struct dsdn_error *error)
     l->history.fd = -1;
     int rc = sequencer_load_key(&l->seq, error);
     if (!rc) rc = sequencer_load_genesis(&l->seq, error);
+    if (!rc) rc = ledger_doors_open(l, error);
     if (!rc) rc = ledger_open(l, error);
     if (!rc) rc = ledger_changes_open(l, error);
     if (!rc) rc = joining_routes_open(&l->seq, error);
@@ -94,10 +95,18 @@ static void on_health(void *self, struct health *health, bool reading)
     sequencer_health(&l->seq, health, reading);
 }
 
-static const struct service service = {SEQUENCER_SERVICE,  .any_catalogue = true,     .changes = true,
-                                       .open = on_open,    .close = on_close,         .height = on_height,
-                                       .event = on_event,  .applied = ledger_applied, .io = on_io,
-                                       .health = on_health};
+static const struct service service = {SEQUENCER_SERVICE,
+                                       .any_catalogue = true,
+                                       .changes = true,
+                                       .open = on_open,
+                                       .close = on_close,
+                                       .height = on_height,
+                                       .event = on_event,
+                                       .applied = ledger_applied,
+                                       .io = on_io,
+                                       .health = on_health,
+                                       .authorizes = ledger_authorizes,
+                                       .withhold = ledger_withhold};
 
 /* ---- the sequencer's hooks ---- */
 

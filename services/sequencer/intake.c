@@ -394,8 +394,9 @@ static void show(const struct sequencer *seq, const struct intake *in, size_t at
                  enum dsdn_pool_answer answer, const struct dsdn_error *why)
 {
     if (in->refused > REFUSED_SHOWN) return;
+    const struct dsdn_error shown = host_shown(&seq->host, *why);
     dsdn_line(seq->lines, DSDN_WARN, "intake", "the transaction at offset %llu of %s was rejected: %s: %s%s",
-              (unsigned long long)(in->offset + at), in->name, dsdn_pool_answer_name(answer), why->message,
+              (unsigned long long)(in->offset + at), in->name, dsdn_pool_answer_name(answer), shown.message,
               in->refused == REFUSED_SHOWN ? " (more are not shown)" : "");
 }
 

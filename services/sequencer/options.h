@@ -55,6 +55,7 @@ struct coordinator_options {
     /* HTTP */
     const char *listen;                /* HOST:PORT; NULL: no server */
     bool proxy;                        /* dsdn_server_options.proxy */
+    const char *api_token_file;        /* of a ledger (ledger_doors.h); NULL: nobody needs a token */
     const char *public_url;            /* what GET /peers reports; NULL: derived from `listen` */
     const char *public_da;             /* a Celestia endpoint that GET /network reports; NULL: none */
     const struct coordinator_api *api; /* adds the routes of api.h; NULL: only the basic ones */

@@ -170,7 +170,7 @@ def nonces(worker, query="count=1", signer=None, lasts_ms=60000):
     claim = bytes([worker] * 16) + (state["now_ms"] + lasts_ms).to_bytes(8, "little")
     digest = hashlib.sha256(b"\x0ddsdn/nonces/1" + bytes.fromhex(state["genesis"]) + claim).digest()
     proof = claim + (signer or key).sign(digest)
-    answer = json.load(request(f"/nonce/{key.public_key}?{query}", Authorization=f"Bearer {proof.hex()}"))
+    answer = json.load(request(f"/nonce/{key.public_key}?{query}", **{"Dsdn-Nonce-Proof": proof.hex()}))
     return answer.get("code") or (answer["first"], answer["shared"])
 
 
@@ -181,8 +181,9 @@ def shared_key():
         "EXPIRED",
     ]
     assert [nonces(1, query) for query in ("count=0", "count=16385", f"count=1&above={2**63}")] == ["PARAMETER"] * 3
-    for header in "Bearer 00", "Bearer " + "0" * 178, "Bearer " + "x" * 176, "Basic " + "0" * 176, "":
-        assert json.load(request(f"/nonce/{key.public_key}?count=1", Authorization=header))["code"] == "PARAMETER", header
+    malformed = [{"Dsdn-Nonce-Proof": proof} for proof in ("00", "0" * 178, "x" * 176, "Bearer " + "0" * 176, "")]
+    for headers in [*malformed, {"Authorization": "Bearer " + "0" * 176}]:
+        assert json.load(request(f"/nonce/{key.public_key}?count=1", **headers))["code"] == "PARAMETER", headers
     assert [nonces(1, "count=2"), nonces(1, "count=1&above=299")] == [(208, False), (300, False)]
     assert "shared" not in Response(signed(208) + signed(209) + signed(300) + signed(301)).head
 
