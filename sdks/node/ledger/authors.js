@@ -136,10 +136,10 @@ export class Authors {
   /** Only a current sequencer hands out nonces.  Otherwise the highest nonce has to do.
    * @param {Author} author @param {Wish} wish @param {number} count @returns {Promise<{first: number, shared: boolean}>} */
   async #ask(author, {key, since}, count) {
-    const servers = this.#servers, path = `/nonce/${author.publicKey}`, authorization = `Bearer ${await this.#permitOf(author, key)}`;
+    const servers = this.#servers, path = `/nonce/${author.publicKey}`, permit = await this.#permitOf(author, key);
     for (let turn = 0; turn < 2 && await servers.findSequencer(since); turn++) {
       try {
-        const answer = await servers.ask(path, {count: String(count), above: String(author.nonce)}, {anyAge: true, since, authorization});
+        const answer = await servers.ask(path, {count: String(count), above: String(author.nonce)}, {anyAge: true, since, permit});
         if (Number.isSafeInteger(answer.first)) return answer;
         break;
       } catch (/** @type {any} */ failure) {

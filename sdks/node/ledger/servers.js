@@ -45,7 +45,7 @@ function isBehind({cursor, next, height = 0}, seen) {
 
 /** @typedef {{sequence: number, bundle: number}} Place Of a transaction. */
 
-/** @typedef {{path: string, query: Record<string, string>, authorization?: string, seen?: Stamp, anyAge?: boolean, promised?: Place | false}} Request */
+/** @typedef {{path: string, query: Record<string, string>, permit?: string, seen?: Stamp, anyAge?: boolean, promised?: Place | false}} Request */
 
 /** Whether the state of an answer lacks that place.  @param {api.Stamp} answer @param {Place} place */
 function lacks({next, preconfirmed}, {sequence, bundle}) {
@@ -163,12 +163,12 @@ export class Servers {
   }
 
   /** @param {string} url @param {Request} asked @param {Exchange[]} exchanges Its own is added. */
-  async #askOne(url, {path, query, authorization, seen, anyAge, promised}, exchanges) {
-    const exchange = request(url + uncached(path, query), {authorization});
+  async #askOne(url, {path, query, permit, seen, anyAge, promised}, exchanges) {
+    const exchange = request(url + uncached(path, query), {headers: permit ? {'Dsdn-Nonce-Proof': permit} : {}});
     exchanges.push(exchange);
     const response = await exchange.reply, answer = await readAnswer(response);
-    if (authorization && answer?.code === 'NO_AUTHORITY' && this.identify(url, response).genesis) this.#standbys.add(url);
-    else this.#admit(url, response, answer, {seen, anyAge: anyAge && (response.ok || Boolean(authorization))});
+    if (permit && answer?.code === 'NO_AUTHORITY' && this.identify(url, response).genesis) this.#standbys.add(url);
+    else this.#admit(url, response, answer, {seen, anyAge: anyAge && (response.ok || Boolean(permit))});
     if (promised && response.ok && lacks(answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
     return {url, response, answer};
   }
@@ -214,15 +214,15 @@ export class Servers {
     return !this.#standbys.has(this.url);
   }
 
-  /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.  An `authorization` is for the sequencer, so a standby's refusal is the answer.
-   * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number, authorization?: string}} [options] */
-  async ask(path, query = {}, {anyAge = false, since = performance.now(), authorization} = {}) {
+  /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.  A `permit` for nonces is for the sequencer, so a standby's refusal is the answer.
+   * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number, permit?: string}} [options] */
+  async ask(path, query = {}, {anyAge = false, since = performance.now(), permit} = {}) {
     const attempts = {since, failures: new Map()}, seen = this.#newest, promised = query.state === 'preconfirmed' && this.#promised;
     for (;;) {
       const {url} = this;
       let response, answer;
       try {
-        ({response, answer} = await this.#askAny(url, {path, query, authorization, seen, anyAge, promised}));
+        ({response, answer} = await this.#askAny(url, {path, query, permit, seen, anyAge, promised}));
       } catch (failure) {
         await this.#recover(url, failure, attempts);
         continue;

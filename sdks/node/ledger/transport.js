@@ -11,7 +11,7 @@
 /** `cut` fails whatever still waits.  It leaves a connection alone that has served its request.
  * @typedef {{reply: Promise<Reply>, cut: (reason?: string) => void}} Exchange */
 
-/** With a body, the request is a POST.  @typedef {{body?: Uint8Array<ArrayBuffer>, authorization?: string}} Content */
+/** With a body, the request is a POST.  @typedef {{body?: Uint8Array<ArrayBuffer>, headers?: Record<string, string>}} Content */
 
 const REDIRECTIONS = [301, 302, 303, 307, 308];
 const IDLE_MS = 30000;
@@ -46,12 +46,12 @@ function replyFrom(response) {
 }
 
 /** Some firewalls refuse a request without a User-Agent.  @param {URL} url @param {Content} content @returns {Exchange} */
-function overHttp(url, {body, authorization}) {
+function overHttp(url, {body, headers}) {
   const http = url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
   const {proxyEnv} = /** @type {any} */ (http.globalAgent).options ?? {};
   const agent = agents.get(url.origin) ?? new http.Agent({keepAlive: true, timeout: IDLE_MS, proxyEnv});
   agents.set(url.origin, agent);
-  const options = {agent, method: body ? 'POST' : 'GET', headers: {'User-Agent': 'dsdn-ledger-js', ...authorization && {Authorization: authorization}}};
+  const options = {agent, method: body ? 'POST' : 'GET', headers: {'User-Agent': 'dsdn-ledger-js', ...headers}};
   /** @type {PromiseWithResolvers<Reply>} */
   const {promise, resolve, reject} = Promise.withResolvers();
   /** @type {import('node:http').IncomingMessage | undefined} */
@@ -89,16 +89,16 @@ function overHttp(url, {body, authorization}) {
 }
 
 /** @param {string} url @param {Content} content @returns {Exchange} */
-function overFetch(url, {body, authorization}) {
+function overFetch(url, {body, headers}) {
   const controller = new AbortController();
-  const options = {method: body ? 'POST' : 'GET', body, headers: authorization ? {authorization} : undefined, signal: controller.signal};
-  const reply = fetch(url, options).then(({status, ok, headers, body: stream}) => {
+  const options = {method: body ? 'POST' : 'GET', body, headers, signal: controller.signal};
+  const reply = fetch(url, options).then(({status, ok, headers: received, body: stream}) => {
     const reader = stream?.getReader(), decoder = new TextDecoder();
     const read = async () => {
       const bytes = (await reader?.read())?.value;
       return bytes ? decoder.decode(bytes, {stream: true}) : null;
     };
-    return {status, ok, header: (/** @type {string} */ name) => headers.get(name), read};
+    return {status, ok, header: (/** @type {string} */ name) => received.get(name), read};
   });
   return {reply, cut: (reason) => controller.abort(new Error(reason))};
 }

@@ -181,12 +181,12 @@ class Connections:
         connection.response_class = _FinalResponse
         return connection
 
-    def request(self, url: str, body: bytes | None, timeout_s: float, authorization: str | None = None) -> Exchange:
+    def request(self, url: str, body: bytes | None, timeout_s: float, nonce_proof: str | None = None) -> Exchange:
         """A POST if it has a body, and otherwise a GET."""
         if not (parts := _URL.fullmatch(url)):
             raise http.client.InvalidURL(f"{url!r} is no URL of HTTP")
         route = self._routes.get(parts[1]) or self._routes.setdefault(parts[1], _Route(parts[1]))
-        headers = route.headers | ({"Authorization": authorization} if authorization else {})
+        headers = route.headers | ({"Dsdn-Nonce-Proof": nonce_proof} if nonce_proof else {})
         headers |= {"Content-Type": "application/octet-stream"} if body else {}
         connection = route.take_kept() or self._new_connection(route, timeout_s)
         try:
@@ -198,14 +198,14 @@ class Connections:
             raise
         return Exchange(connection, route.kept)
 
-    def get(self, url: str, timeout_s: float, authorization: str | None = None) -> Response:
-        """Gives the response, whatever its status. It follows redirections, but does not pass the authorization on."""
+    def get(self, url: str, timeout_s: float, nonce_proof: str | None = None) -> Response:
+        """Gives the response, whatever its status. It follows redirections, but does not pass the proof on."""
         for _ in range(_REDIRECTIONS_MAX):
-            response = self.request(url, None, timeout_s, authorization).response()
+            response = self.request(url, None, timeout_s, nonce_proof).response()
             if response.status not in _REDIRECTS or "location" not in response.headers:
                 return response
             response.close()
-            authorization = None
+            nonce_proof = None
             url = urljoin(url, quote(response.headers["location"], punctuation, "latin-1")).partition("#")[0]
         raise http.client.HTTPException(f"it redirects more than {_REDIRECTIONS_MAX} times")
 

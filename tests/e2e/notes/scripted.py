@@ -176,7 +176,7 @@ class Handler(BaseHTTPRequestHandler):
             return self.respond(200, REMEMBERING | other, NEW | other)
         with turn:
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            if "Authorization" in self.headers:
+            if "Dsdn-Nonce-Proof" in self.headers:
                 self.hand_out_nonces()
             else:
                 self.answer_in_turn(body)
