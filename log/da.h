@@ -42,6 +42,7 @@ struct dsdn_da_height {
     uint8_t hash[32];         /* header hash */
     const struct dsdn_da_blob *blobs;
     uint32_t blob_cnt;
+    bool is_opened;         /* of a private ledger: `blobs` are what dsdn_height_open made of them */
     struct dsdn_view proof; /* what an archive keeps: header, rows and proofs (docs/formats/celestia.md) */
     struct dsdn_view step;  /* for peers: its header with commit and validators; may be empty */
 };

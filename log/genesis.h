@@ -65,11 +65,21 @@ int64_t dsdn_genesis_parameter(const struct dsdn_ev_genesis_declared *genesis, u
 
 /* ---- genesis ---- */
 
+/* A bit of version_patch: the profile is sealed, and so are the batches on the DA layer (reading_key.h). */
+enum { DSDN_GENESIS_PRIVATE = 4 };
+
+struct dsdn_reading_key;
+
+/* A private ledger's genesis is opened if the process uses its reading key.  `event` then has the plain
+ * profile, and lacks the bit DSDN_GENESIS_PRIVATE.  The bytes, the hash and the file always stay sealed. */
 struct dsdn_genesis {
     uint8_t *bytes; /* canonical, owned */
     uint32_t len;
     uint8_t hash[32];
     struct dsdn_ev_genesis_declared event; /* views into bytes */
+    bool is_private;
+    const struct dsdn_reading_key *reading_key; /* NULL unless it is private and opened */
+    uint8_t *opened_profile;                    /* owned */
 };
 
 /* dsdn_genesis_check says whether a decoded genesis is one that a network can live with.  MALFORMED with the

@@ -25,6 +25,7 @@ struct host_options {
     const char *data;        /* data directory; created if its parent exists */
     const char *state_dir;   /* scratch files for the state; NULL: it is in memory */
     const char *genesis;     /* file */
+    const char *reading_key; /* file, for a private ledger (log/reading_key.h); NULL: none */
     const char *da;          /* URL of a Celestia node */
     const char *token_file;  /* NULL: the token is in DA_AUTH_TOKEN */
     bool without_token;      /* `da` is a public endpoint, which is sent none */

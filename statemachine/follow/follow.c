@@ -90,6 +90,9 @@ int dsdn_follow_height(struct dsdn_follow *f, const struct dsdn_da_height *h, st
         return f->fatal.code;
     }
     if (!f->primary) return dsdn_fail(error, DSDN_E_USAGE, "a network without a DA layer has no heights");
+    if (f->genesis.is_private && !h->is_opened) /* it would look empty, and plain batches would count */
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the ledger is private, and height %llu was not opened with its reading key",
+                         (unsigned long long)h->height);
     if (h->height > f->want)
         return dsdn_fail(error, DSDN_E_USAGE, "got height %llu; expected %llu",
                          (unsigned long long)h->height, (unsigned long long)f->want);

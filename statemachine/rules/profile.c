@@ -29,6 +29,8 @@ int dsdn_rules_of_genesis(const struct dsdn_ev_genesis_declared *genesis, struct
     uint8_t hash[32];
     *record = (struct dsdn_rules_record){.number = genesis->version_minor};
     if (!rest.len) return DSDN_OK;
+    if (genesis->version_patch & DSDN_GENESIS_PRIVATE) /* an opened genesis does not have this bit */
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the ledger is private; pass its key with --reading-key");
     if (rest.len < AT_MODULE || dsdn_load32(rest.bytes + AT_SIZE) > rest.len - AT_MODULE)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the rules in the profile of the genesis are cut short");
     if (dsdn_genesis_version(genesis) - genesis->version_patch != DSDN_RULES(record->number))

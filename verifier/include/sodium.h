@@ -81,6 +81,10 @@ int crypto_box_seal_open(uint8_t *out, const uint8_t *box, size_t len, const uin
 int crypto_generichash_init(crypto_generichash_state *s, const uint8_t *key, size_t key_len, size_t out_len);
 int crypto_generichash_update(crypto_generichash_state *s, const uint8_t *bytes, size_t len);
 int crypto_generichash_final(crypto_generichash_state *s, uint8_t *out, size_t out_len);
+int crypto_aead_xchacha20poly1305_ietf_encrypt(uint8_t *out, void *out_len, const uint8_t *plain, size_t len, const uint8_t *extra,
+                                               size_t extra_len, const void *unused, const uint8_t *nonce, const uint8_t *key);
+int crypto_aead_xchacha20poly1305_ietf_decrypt(uint8_t *out, void *out_len, void *unused, const uint8_t *sealed, size_t len,
+                                               const uint8_t *extra, size_t extra_len, const uint8_t *nonce, const uint8_t *key);
 int sodium_memcmp(const void *a, const void *b, size_t len);
 
 #endif
