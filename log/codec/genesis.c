@@ -1,6 +1,6 @@
 #include "log/genesis.h"
 #include "log/hash.h"
-#include "log/privacy/chain.h"
+#include "log/sealed_genesis.h"
 #include "log/typed.h"
 
 #include <sodium.h>
@@ -320,7 +320,7 @@ static int adopt(struct dsdn_genesis *g, uint8_t *bytes, uint32_t len, struct ds
     *g = (struct dsdn_genesis){.bytes = bytes, .len = len};
     int rc = dsdn_event_decode(desc(), VERSION, bytes, len, &g->event, error);
     if (!rc) rc = dsdn_genesis_check(&g->event, error);
-    if (!rc) rc = dsdn_genesis_open(g, dsdn_reading_key_in_use(), error);
+    if (!rc) rc = dsdn_genesis_open(g, error);
     if (rc) {
         dsdn_genesis_free(g);
         return rc;

@@ -15,9 +15,4 @@ struct dsdn_reading_key {
 
 const struct dsdn_reading_key *dsdn_reading_key_in_use(void);
 
-/* The last step of making a genesis: sets is_private, and opens it if the key fits.  The key may be nullptr.
- * MALFORMED: the genesis commits to this key, and yet does not open. */
-int dsdn_genesis_open(struct dsdn_genesis *genesis, const struct dsdn_reading_key *key,
-                      struct dsdn_error *error);
-
 #endif

@@ -5,6 +5,8 @@
  *
  * That has the shape of a record of rules (statemachine/rules/profile.c), so an older release gets as far as
  * the version, and refuses that.  `sealed` is a nonce, and the plain profile under the AEAD. */
+#include "log/sealed_genesis.h"
+
 #include "log/privacy/chain.h"
 #include "log/privacy/seal.h"
 
@@ -33,8 +35,8 @@ static struct seal_keys keys_of(const struct dsdn_reading_key *key)
     return dsdn_seal_keys(key->commitment, key->genesis_cipher);
 }
 
-int dsdn_genesis_open(struct dsdn_genesis *genesis, const struct dsdn_reading_key *key,
-                      struct dsdn_error *error)
+static int open_with(struct dsdn_genesis *genesis, const struct dsdn_reading_key *key,
+                     struct dsdn_error *error)
 {
     const struct dsdn_view profile = genesis->event.profile;
     if (!is_sealed(profile)) return DSDN_OK;
@@ -64,6 +66,11 @@ int dsdn_genesis_open(struct dsdn_genesis *genesis, const struct dsdn_reading_ke
     return DSDN_OK;
 }
 
+int dsdn_genesis_open(struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    return open_with(genesis, dsdn_reading_key_in_use(), error);
+}
+
 int dsdn_genesis_seal(struct dsdn_genesis *genesis, const struct dsdn_ev_genesis_declared *plain,
                       const struct dsdn_reading_key *key, struct dsdn_error *error)
 {
@@ -85,7 +92,7 @@ int dsdn_genesis_seal(struct dsdn_genesis *genesis, const struct dsdn_ev_genesis
     int rc = dsdn_genesis_encode(genesis, &event, error);
     free(profile);
     if (rc) return rc;
-    if ((rc = dsdn_genesis_open(genesis, key, error))) dsdn_genesis_free(genesis);
+    if ((rc = open_with(genesis, key, error))) dsdn_genesis_free(genesis);
     if (!rc) genesis->reading_key = key; /* the key in use may have opened it already */
     return rc;
 }
