@@ -15,6 +15,8 @@ static inline bool json_is(const json_t *v, enum portable_json_kind kind)
 #define json_loadb(text, len, flags, error) portable_json_load(text, len, error)
 #define json_decref                         portable_json_free
 #define json_is_null(v)                     json_is(v, PORTABLE_NULL)
+#define json_is_boolean(v)                  false /* the parser refuses them */
+#define json_is_true(v)                     false
 #define json_is_integer(v)                  json_is(v, PORTABLE_INTEGER)
 #define json_is_string(v)                   json_is(v, PORTABLE_STRING)
 #define json_is_array(v)                    json_is(v, PORTABLE_ARRAY)
