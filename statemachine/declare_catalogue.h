@@ -64,6 +64,10 @@ DSDN_BUILT_IN(dsdn_atomic)
 DSDN_BUILT_IN(dsdn_strict_announced)
 DSDN_BUILT_IN(dsdn_reference_given)
 DSDN_BUILT_IN(dsdn_references_adopted)
+DSDN_BUILT_IN(dsdn_rules_approved)
+DSDN_BUILT_IN(dsdn_approvers_proposed)
+DSDN_BUILT_IN(dsdn_approval_withdrawn)
+DSDN_BUILT_IN(dsdn_approvers_adopted)
 
 #define DSDN_TABLE_NUMBER(name) DSDN_OWN(_TABLE_, name)
 #include "statemachine/declare_reducers.h"

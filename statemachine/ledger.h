@@ -10,6 +10,10 @@
 #define DSDN_RULES_NUMBER(version) ((uint16_t)((version) >> 16))
 
 #define DSDN_TYPE_CHECKPOINT_DECLARED 0x0003
+#define DSDN_TYPE_RULES_APPROVED      0x0035
+#define DSDN_TYPE_APPROVERS_PROPOSED  0x0036
+#define DSDN_TYPE_APPROVAL_WITHDRAWN  0x0037
+#define DSDN_TYPE_APPROVERS_ADOPTED   0x0038
 #define DSDN_TYPE_REFERENCES_ADOPTED  0x0039 /* 0x003A is in log/reference.h */
 #define DSDN_TYPE_STRICT_ANNOUNCED    0x003B
 #define DSDN_TYPE_ATOMIC              0x003C
@@ -18,8 +22,10 @@
 #define DSDN_TYPE_RULES_ADOPTED       0x003F
 
 /* The numbers of a ledger's first own event and table. */
-#define DSDN_LEDGER_EVENTS 8u
-#define DSDN_LEDGER_TABLES (DSDN_SYSTEM_TABLES + 2u)
+#define DSDN_LEDGER_EVENTS 12u
+#define DSDN_LEDGER_TABLES (DSDN_SYSTEM_TABLES + 5u)
+
+#define DSDN_APPROVERS_MAX 64u
 
 /* A WebAssembly module fits in one event, and the state has it in pieces. */
 #define DSDN_RULES_MODULE_MAX  500000u

@@ -4,6 +4,7 @@
 
 #include "log/choice_text.h"
 #include "log/kind.h"
+#include "statemachine/approvers.h"
 #include "statemachine/references.h"
 #include "statemachine/rules.h"
 #include "statemachine/undo.h"
@@ -136,7 +137,8 @@ static void write_events(struct dsdn_text *t, const struct ledger *l, const stru
     for (const struct dsdn_event_desc *e = table->events; e < table->events + table->event_cnt; e++) {
         const bool is_signed = e->author == DSDN_AUTHOR_SIGNED || e->author == DSDN_AUTHOR_EITHER;
         const bool is_marker = e->type == DSDN_TYPE_ATOMIC || e->type == DSDN_TYPE_REFERENCE;
-        if (is_signed && e->since <= protocol && !is_marker) write_event(t, e, protocol);
+        if (is_signed && e->since <= protocol && !is_marker && !dsdn_is_approver_event(e->type))
+            write_event(t, e, protocol);
     }
     dsdn_text_close(t, ']');
     write_marker(t, "atomic", ledger_builtin(l, s, DSDN_TYPE_ATOMIC), protocol);

@@ -4,6 +4,7 @@
 #include "roles/chain/queries.h"
 #include "roles/protocol.h"
 #include "sinks/publish/ledger_hooks.h"
+#include "statemachine/approvers.h"
 #include "statemachine/clock.h"
 #include "statemachine/engine/pause.h"
 #include "statemachine/nonces.h"
@@ -160,6 +161,13 @@ static bool author_unknown(const struct dsdn_pool *pool, const struct dsdn_state
     return dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && dsdn_catalogue_admits(catalogue, s, author) != DSDN_OUTCOME_OK;
 }
 
+static bool is_approvers_word(const struct dsdn_state *s, const struct pool_entry *entry)
+{
+    struct dsdn_bundle bundle;
+    const uint8_t *at = entry->bytes;
+    return !dsdn_bundle_next(entry->bytes, &at, at + entry->len, &bundle, NULL) && dsdn_is_approvers_word(s, &bundle);
+}
+
 /* How long the rate limit takes to pay off so many bytes. */
 static uint64_t volume_us(const struct dsdn_pool *pool, size_t bytes)
 {
@@ -233,6 +241,10 @@ enum dsdn_pool_answer pool_decode(struct dsdn_pool *pool, const struct dsdn_engi
                   "the transaction contains an event type or version that is not enabled");
         return DSDN_POOL_TYPE_DISABLED;
     }
+    if (pool->ledger && !dsdn_approver_set_cnt(dsdn_engine_state(e)) && dsdn_has_approver_event(&p->bundles[0].bundle)) {
+        dsdn_fail(error, DSDN_E_TYPE_DISABLED, "the transaction is an approver's, and this ledger has no approvers");
+        return DSDN_POOL_TYPE_DISABLED;
+    }
     return pool_judge_reference(dsdn_engine_state(e), &p->bundles[0].bundle, error);
 }
 
@@ -255,7 +267,8 @@ bool pool_may_take(const struct dsdn_pool *pool, const struct dsdn_state *s, con
            !pool_entries_find(&pool->entries, bundle->author, bundle->nonce) &&
            pool_judge_nonce(s, bundle->author, bundle->nonce) == DSDN_POOL_ACCEPTED &&
            author_has_room(pool, bundle->author, false, 1, len, now_ms) && !pool_full(pool, false, 1, len) &&
-           !pool_judge_share(pool, s, bundle->author, len, NULL) && !author_unknown(pool, s, bundle->author);
+           !pool_judge_share(pool, s, bundle->author, len, NULL) &&
+           (!author_unknown(pool, s, bundle->author) || dsdn_is_approvers_word(s, bundle));
 }
 
 /* `judged` has the bundle's terms and rank.  `old` is the waiting bundle that it replaces, or NULL. */
@@ -300,7 +313,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     if (answer == DSDN_POOL_NONCE_USED && pool->ledger && pool_spills_have(&pool->ledger->spills, id)) return DSDN_POOL_KNOWN;
     if (pool_expired(bundle->valid_until, now_ms) || (priced && pool_expired(bundle->valid_until, dsdn_head(s)->time_ms)))
         return DSDN_POOL_EXPIRED;
-    if (author_unknown(pool, s, bundle->author)) return DSDN_POOL_AUTHOR_UNKNOWN;
+    if (author_unknown(pool, s, bundle->author) && !dsdn_is_approvers_word(s, bundle)) return DSDN_POOL_AUTHOR_UNKNOWN;
     if (answer != DSDN_POOL_ACCEPTED) return answer;
 
     struct pool_entry judged = {.nonce = bundle->nonce};
@@ -400,7 +413,7 @@ static bool over_shared_limit(const struct dsdn_pool *pool, const struct dsdn_st
 bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_entry *entry, uint64_t time_ms)
 {
     const bool is_exempt = pool->ledger ? entry->was_published || dsdn_pool_has_priority(pool, entry->author->key) : pool_pays(pool, entry);
-    return author_unknown(pool, s, entry->author->key) || over_shared_limit(pool, s, entry, time_ms) ||
+    return (author_unknown(pool, s, entry->author->key) && !is_approvers_word(s, entry)) || over_shared_limit(pool, s, entry, time_ms) ||
            (!is_exempt && (rests(pool, entry->author, time_ms) || unheard(s, entry)));
 }
 

@@ -7,7 +7,8 @@
 
 static inline bool dsdn_is_announcement(const struct dsdn_catalogue *catalogue, uint16_t type)
 {
-    return (type == DSDN_TYPE_STRICT_ANNOUNCED || type == DSDN_TYPE_REFERENCES_ADOPTED) &&
+    return (type == DSDN_TYPE_STRICT_ANNOUNCED || type == DSDN_TYPE_REFERENCES_ADOPTED ||
+            type == DSDN_TYPE_APPROVERS_ADOPTED) &&
            dsdn_is_ledger(catalogue);
 }
 

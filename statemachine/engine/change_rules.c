@@ -7,6 +7,7 @@
 
 #include "statemachine/engine/prepare_parts.h"
 #include "statemachine/rules.h"
+#include "statemachine/rules/consent.h"
 #include "statemachine/state/reshape.h"
 
 static bool is_trial(const struct dsdn_engine *e)
@@ -111,14 +112,21 @@ int dsdn_rules_begin(struct dsdn_engine *e, struct dsdn_ev_genesis_declared *gen
                      struct dsdn_buffer *profile, bool *remembers, struct dsdn_error *error)
 {
     struct dsdn_rules_record record;
+    struct dsdn_approvers approvers;
     int rc = dsdn_rules_of_genesis(genesis, &record, error);
     if (!rc && record.identity) {
+        rc = dsdn_approvers_of_genesis(genesis, &approvers, &genesis->profile, error);
+        if (!rc) rc = dsdn_rules_of_genesis(genesis, &record, error); /* the two must not overlap */
+        if (!rc && !record.identity)
+            rc = dsdn_fail(error, DSDN_E_CATALOGUE, "the rules in the profile of the genesis are cut short");
         for (uint32_t t = DSDN_SYSTEM_TABLES; !rc && t < DSDN_LEDGER_TABLES; t++)
-            rc = dsdn_table_reserve(&e->state.tables[t], 1 + DSDN_RULES_PIECES(record.size), error);
+            rc = dsdn_table_reserve(&e->state.tables[t], 1 + DSDN_RULES_PIECES(record.size) + approvers.cnt,
+                                    error);
         if (!rc) rc = dsdn_rules_plain_profile(genesis->profile, profile, error);
         if (!rc) dsdn_rules_put(&e->state, &record);
+        if (!rc && approvers.cnt) dsdn_consent_begin(&e->state, &approvers);
         genesis->profile = (struct dsdn_view){profile->bytes, profile->len};
-        *remembers = genesis->version_patch == DSDN_GENESIS_REFERENCES;
+        *remembers = genesis->version_patch & DSDN_GENESIS_REFERENCES;
         genesis->version_patch = 0;
     }
     if (rc) return rc;
@@ -172,23 +180,52 @@ int dsdn_rules_check_next(const struct dsdn_engine *e, uint64_t version, const s
     return rc ? rc : dsdn_rules_extend(older, newer, error);
 }
 
+/* A part of a batch does not show the state before the whole, by which consent is judged. */
+static int check_consent(const struct dsdn_engine *e, const struct dsdn_prepared *p,
+                         const struct dsdn_rules_record *next, struct dsdn_error *error)
+{
+    struct dsdn_speakers speakers = {0};
+    struct dsdn_proposal proposal = {.rules = next->number};
+    if (!dsdn_approver_set_cnt(&e->state)) return DSDN_OK;
+    if (!next->identity)
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "a ledger with approvers must publish its new rules");
+    if (e->paused) return dsdn_fail(error, DSDN_E_CATALOGUE, "an open batch cannot publish rules");
+    memcpy(proposal.hash, next->identity, 32);
+    for (uint32_t i = 0; i < p->bundle_cnt; i++)
+        dsdn_speakers_note(&speakers, &e->state, &p->bundles[i].bundle);
+    const struct dsdn_consent consent = dsdn_consent_to(&e->state, &proposal, &speakers);
+    if (consent.stage == DSDN_CONSENT_IN_NOTICE)
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "rules %u are approved, but their notice has not ended",
+                         next->number);
+    if (dsdn_consent_suffices(&consent)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_CATALOGUE,
+                     "rules %u are not approved: they have %u of the %u approvals that they need",
+                     next->number, consent.approval_cnt, consent.threshold);
+}
+
 /* So in a valid batch, the sequencer's RulesPublished always takes effect. */
 int dsdn_rules_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t version,
                      struct dsdn_error *error)
 {
     struct dsdn_rules_record next = {0};
     uint32_t changes = 0;
+    bool adopts_approvers = false;
     if (!p->bundle_cnt) return DSDN_OK;
     for (const struct dsdn_prepared_bundle *b = p->bundles; b < p->bundles + p->bundle_cnt; b++)
         for (uint32_t i = 0; b->bundle.kind == DSDN_BUNDLE_AUTHORITY && i < b->op_cnt; i++) {
             const struct dsdn_op *op = &p->ops[b->first_op + i];
             uint16_t type = p->catalogue->events->events[op->event].type;
             changes += type == DSDN_TYPE_RULES_PUBLISHED || type == DSDN_TYPE_RULES_ADOPTED;
+            adopts_approvers |= type == DSDN_TYPE_APPROVERS_ADOPTED;
             if (type == DSDN_TYPE_RULES_PUBLISHED)
                 (void)dsdn_rules_decode((struct dsdn_view){op->payload, op->len}, &next);
         }
-    if (!next.identity) return DSDN_OK;
-    int rc = changes > 1 ? dsdn_fail(error, DSDN_E_CATALOGUE, "a batch can change the rules only once")
+    if (!changes) return DSDN_OK;
+    int rc = adopts_approvers
+                 ? dsdn_fail(error, DSDN_E_CATALOGUE, "a batch that adopts approvers cannot change the rules")
+                 : check_consent(e, p, &next, error);
+    if (!rc && next.identity)
+        rc = changes > 1 ? dsdn_fail(error, DSDN_E_CATALOGUE, "a batch can change the rules only once")
                          : dsdn_rules_check_next(e, version, &next, error);
     if (rc) dsdn_error_in(error, p->batch.header.sequence);
     return refusal_as(DSDN_E_TYPE_DISABLED, rc, error);

@@ -2,6 +2,7 @@
 #include "statemachine/direct.h"
 
 #include "log/hash.h"
+#include "statemachine/approvers.h"
 #include "statemachine/engine/announcement.h"
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/engine/reference.h"
@@ -165,8 +166,8 @@ int dsdn_direct_queue_add(struct dsdn_direct_queue *q, const struct dsdn_catalog
     }
     if (at != q->cnt) return dsdn_fail(error, DSDN_E_USAGE, "direct blobs must be added in DA order");
     d.since = UNREAD;
-    /* Only the state knows whether a ledger remembers references. */
-    const bool waits = dsdn_reference_form(&b, d.reference) != DSDN_REFERENCE_NONE && dsdn_is_ledger(c);
+    /* Only the state knows whether a ledger remembers references, and whether it has approvers. */
+    const bool waits = (dsdn_reference_form(&b, d.reference) != DSDN_REFERENCE_NONE || dsdn_has_approver_event(&b)) && dsdn_is_ledger(c);
     if (!c->rules && !waits && (rc = read_events(c, &b, false, &d.since, error))) return rc;
     dsdn_bundle_message(genesis, &b, message);
     if (!dsdn_verify(cache, b.author, message, b.signature))
@@ -212,12 +213,12 @@ static bool pays_nothing(const struct dsdn_engine *e, const uint8_t author[32])
 
 /* Version 2: is there free room for `len` bytes of an author whose room is used up until *free_ms?  Then it is used: 512 KiB
  * at once, and 16 KiB more every direct_free_ms. */
-static bool free_room(const struct dsdn_engine *e, const uint8_t author[32], uint64_t time_ms, uint32_t len,
+static bool free_room(const struct dsdn_engine *e, const uint8_t author[32], bool is_approvers_word, uint64_t time_ms, uint32_t len,
                       uint64_t *free_ms)
 {
     enum { ROOM = 32 }; /* steps */
     uint64_t step_ms = (uint64_t)DSDN_SETTING(&e->state, direct_free_ms), until = *free_ms > time_ms ? *free_ms : time_ms;
-    if (e->catalogue->answers && !e->catalogue->answers(&e->state, author)) return false;
+    if (!is_approvers_word && e->catalogue->answers && !e->catalogue->answers(&e->state, author)) return false;
     if (!step_ms) return true;
     if (__builtin_add_overflow(until, steps_of(len) * step_ms, &until) || until - time_ms > ROOM * step_ms) return false;
     *free_ms = until;
@@ -231,11 +232,12 @@ static uint64_t free_until(const struct dsdn_state *s, const uint8_t author[32])
 }
 
 /* The same, remembered in the state. */
-static bool take_free_room(struct dsdn_engine *e, const uint8_t author[32], uint64_t time_ms, uint32_t len)
+static bool take_free_room(struct dsdn_engine *e, const struct dsdn_bundle *b, uint64_t time_ms, uint32_t len)
 {
+    const uint8_t *author = b->author;
     struct dsdn_state *s = &e->state;
     uint64_t before = free_until(s, author), free_ms = before;
-    if (!free_room(e, author, time_ms, len, &free_ms)) return false;
+    if (!free_room(e, author, dsdn_is_approvers_word(s, b), time_ms, len, &free_ms)) return false;
     if (free_ms == before) return true;
     uint32_t row = dsdn_sys_nonce_find(s, author);
     if (row == DSDN_NO_ROW) row = dsdn_sys_nonce_insert(s, author);
@@ -249,7 +251,7 @@ void dsdn_direct_charge(struct dsdn_engine *e, const struct dsdn_prepared *p, ui
     for (uint32_t i = 0; i < p->bundle_cnt && p->bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT; i++) {
         const struct dsdn_bundle *b = &p->bundles[i].bundle;
         uint32_t len = DSDN_DIRECT_PREFIX + DSDN_BUNDLE_LEN + b->events_len;
-        bool nothing = version >= DSDN_PROTOCOL(2, 0, 0) ? take_free_room(e, b->author, time_ms, len)
+        bool nothing = version >= DSDN_PROTOCOL(2, 0, 0) ? take_free_room(e, b, time_ms, len)
                                                          : pays_nothing(e, b->author);
         uint64_t fee = fee_of(&e->state, len);
         if (nothing || !fee || !e->catalogue->charge) continue;
@@ -333,16 +335,22 @@ struct choice {
     struct tally references;
 };
 
+/* False unless the entry is UNREAD. */
+static bool read_bundle(const struct dsdn_direct *d, struct dsdn_bundle *b)
+{
+    const uint8_t *at = d->bundle;
+    return d->since == UNREAD && !dsdn_bundle_next(d->bundle, &at, at + d->len - DSDN_DIRECT_PREFIX, b, NULL);
+}
+
 static bool is_enabled(const struct choice *c, const struct dsdn_direct *d)
 {
     struct dsdn_rules_record record;
     struct dsdn_bundle b;
-    const uint8_t *at = d->bundle;
     uint64_t since = d->since;
     if (since != UNREAD) return since <= c->version;
     bool recorded = dsdn_rules_find(&c->e->state, DSDN_RULES_NUMBER(c->version), &record);
-    return !dsdn_bundle_next(d->bundle, &at, at + d->len - DSDN_DIRECT_PREFIX, &b, NULL) &&
-           !read_events(c->rules, &b, !recorded, &since, NULL) && since <= c->version &&
+    return read_bundle(d, &b) && !read_events(c->rules, &b, !recorded, &since, NULL) && since <= c->version &&
+           (dsdn_approver_set_cnt(&c->e->state) || !dsdn_has_approver_event(&b)) &&
            dsdn_reference_judge(&c->e->state, &b, NULL) != DSDN_REFERENCE_DISABLED;
 }
 
@@ -382,7 +390,9 @@ static enum place place_v1(struct choice *c, const struct dsdn_direct *d)
 static enum place place_v2(struct choice *c, const struct dsdn_direct *d)
 {
     const struct dsdn_state *s = &c->e->state;
-    if (dsdn_catalogue_admits(c->e->catalogue, s, d->author) || !sound(c, d)) return NO_TRACE;
+    struct dsdn_bundle b;
+    const bool is_approvers_word = read_bundle(d, &b) && dsdn_is_approvers_word(s, &b);
+    if ((!is_approvers_word && dsdn_catalogue_admits(c->e->catalogue, s, d->author)) || !sound(c, d)) return NO_TRACE;
     struct tally_slot *of_nonce = tally_of(&c->nonces, d->author, d->nonce);
     struct tally_slot *of_height = tally_of(&c->heights, d->author, d->height);
     struct tally_slot *author = tally_of(&c->authors, d->author, 0);
@@ -396,7 +406,7 @@ static enum place place_v2(struct choice *c, const struct dsdn_direct *d)
     }
     if (!author->count) author->free_ms = free_until(s, d->author);
     author->count = 1;
-    if (!free_room(c->e, d->author, c->time_ms, d->len, &author->free_ms)) {
+    if (!free_room(c->e, d->author, is_approvers_word, c->time_ms, d->len, &author->free_ms)) {
         uint64_t paid;
         if (__builtin_add_overflow(author->paid, fee_of(s, d->len), &paid) ||
             paid > spendable(c->e, d->author, c->time_ms))

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "log/sign.h"
+#include "statemachine/approvers.h"
 #include "statemachine/engine/choose.h"
 #include "statemachine/engine/guard.h"
 #include "statemachine/engine/hooks.h"
@@ -339,7 +340,7 @@ static bool has_reference(const struct run *r, const struct dsdn_bundle *b, cons
  *
  * A bundle that is refused for its fee keeps its nonce.  The kind is not signed, so a sequencer could otherwise cancel a direct
  * bundle by publishing it as a pool bundle first. */
-static dsdn_outcome admit(struct run *r, uint32_t bundle, const struct dsdn_op *ops, bool *exempt)
+static dsdn_outcome admit(struct run *r, uint32_t bundle, const struct dsdn_op *ops, bool pays, bool *exempt)
 {
     const struct dsdn_bundle *b = &r->p->bundles[bundle].bundle;
     struct dsdn_context *c = &r->context;
@@ -348,12 +349,12 @@ static dsdn_outcome admit(struct run *r, uint32_t bundle, const struct dsdn_op *
         uint64_t fuel = 0;
         dsdn_outcome known = dsdn_hook_admits(r->e->catalogue, c->state, b->author, &fuel);
         if (fuel) dsdn_meter_admission(c->state, r->p, bundle, fuel);
-        if (known) return known;
+        if (known && !dsdn_is_approvers_word(c->state, b)) return known;
     }
     dsdn_outcome outcome = dsdn_nonce_judge(c->state, b, c->time_ms, &row);
     const bool is_referenced = !outcome && has_reference(r, b, ops);
     if (is_referenced) outcome = dsdn_reference_admit(c->state, b, &r->reference);
-    if (r->fees && !outcome && b->kind == DSDN_BUNDLE_POOL) {
+    if (pays && !outcome && b->kind == DSDN_BUNDLE_POOL) {
         outcome = r->fees->charge(c, b, ops, exempt);
         if (c->state->settling) dsdn_state_settle_event(c->state);
     }
@@ -456,11 +457,12 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     c->nonce = b->bundle.nonce;
     c->author = nobody;
     dsdn_outcome fixed = DSDN_OUTCOME_OK;
+    const bool pays = r->fees && !(r->e->is_ledger && dsdn_is_approvers_word(c->state, &b->bundle));
     bool exempt = false;
     r->reference.row = DSDN_NO_ROW;
     if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
         c->author = b->bundle.author;
-        fixed = admit(r, (uint32_t)(b - r->p->bundles), ops, &exempt);
+        fixed = admit(r, (uint32_t)(b - r->p->bundles), ops, pays, &exempt);
         dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
     } else if (dsdn_v3(c) && r->p->batch.header.committee_epoch != dsdn_head(c->state)->authority_epoch &&
                !r->e->catalogue->certified) {
@@ -470,7 +472,7 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     else run_ops(r, b, b->first_op, b->first_op + b->op_cnt, fixed);
     conclude_reference(r, b);
     r->bundle_cnt++;
-    if (r->fees) r->fees->account(c, &b->bundle, ops, r->p->outcomes + b->first_op, exempt);
+    if (pays) r->fees->account(c, &b->bundle, ops, r->p->outcomes + b->first_op, exempt);
     dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
 }
 

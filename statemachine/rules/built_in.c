@@ -2,6 +2,7 @@
 #include "statemachine/rules.h"
 
 #include "statemachine/references.h"
+#include "statemachine/rules/consent.h"
 
 #define DSDN_EVENTS_DEFINE
 #define DSDN_TABLES_DEFINE
@@ -21,15 +22,25 @@ static dsdn_outcome dsdn_built_in_reduce_rules_adopted(struct dsdn_context *c,
     return dsdn_ledger_adopt(c->state, e->rules);
 }
 
-/* The module was checked when the batch was judged. */
+static struct dsdn_proposal proposal_of(uint16_t rules, const uint8_t identity[32])
+{
+    struct dsdn_proposal proposal = {.rules = rules};
+    memcpy(proposal.hash, identity, 32);
+    return proposal;
+}
+
+/* The module and its consent were checked when the batch was judged. */
 static dsdn_outcome
 dsdn_built_in_reduce_dsdn_rules_published(struct dsdn_context *c,
                                           const struct dsdn_built_in_ev_dsdn_rules_published *e)
 {
     const struct dsdn_rules_record record = {e->rules, e->identity, (uint32_t)e->module.len, e->module.bytes};
-    dsdn_outcome outcome = dsdn_ledger_adopt(c->state, e->rules);
-    if (!outcome) dsdn_rules_put(c->state, &record);
-    return outcome;
+    const struct dsdn_proposal proposal = proposal_of(e->rules, e->identity);
+    const dsdn_outcome outcome = dsdn_ledger_adopt(c->state, e->rules);
+    if (outcome) return outcome;
+    dsdn_consent_note(c, &proposal);
+    dsdn_rules_put(c->state, &record);
+    return DSDN_OUTCOME_OK;
 }
 
 static dsdn_outcome
@@ -37,7 +48,8 @@ dsdn_built_in_reduce_dsdn_sequencer_changed(struct dsdn_context *c,
                                             const struct dsdn_built_in_ev_dsdn_sequencer_changed *e)
 {
     if (dsdn_equal32(e->key, dsdn_head(c->state)->next_authority)) return DSDN_OUTCOME_NO_EFFECT;
-    if (dsdn_equal32(e->key, dsdn_head(c->state)->authority)) return DSDN_OUTCOME_CONFLICT;
+    if (dsdn_equal32(e->key, dsdn_head(c->state)->authority) || dsdn_is_approver(c->state, e->key))
+        return DSDN_OUTCOME_CONFLICT;
     struct dsdn_sys_row_head *head = dsdn_sys_head_edit(c->state, 0);
     memcpy(head->next_authority, e->key, 32);
     head->next_epoch = dsdn_zero32(e->key) ? 0 : head->authority_epoch + 1;
@@ -76,6 +88,44 @@ dsdn_built_in_reduce_dsdn_references_adopted(struct dsdn_context *c,
     if (dsdn_references_remembered(c->state)) return DSDN_OUTCOME_NO_EFFECT;
     dsdn_references_adopt(c->state);
     return DSDN_OUTCOME_OK;
+}
+
+static dsdn_outcome
+dsdn_built_in_reduce_dsdn_rules_approved(struct dsdn_context *c,
+                                         const struct dsdn_built_in_ev_dsdn_rules_approved *e)
+{
+    const struct dsdn_proposal proposal = proposal_of(e->rules, e->identity);
+    return dsdn_consent_approve(c, &proposal, e->waives, e->signed_ms);
+}
+
+static struct dsdn_approvers approvers_of(const struct dsdn_list *keys, uint8_t threshold, uint32_t notice_s)
+{
+    struct dsdn_approvers a = {.cnt = keys->count, .threshold = threshold, .notice_s = notice_s};
+    if (keys->count) memcpy(a.keys, keys->items, 32 * (size_t)keys->count);
+    return a;
+}
+
+static dsdn_outcome
+dsdn_built_in_reduce_dsdn_approvers_proposed(struct dsdn_context *c,
+                                             const struct dsdn_built_in_ev_dsdn_approvers_proposed *e)
+{
+    const struct dsdn_approvers next = approvers_of(&e->keys, e->threshold, e->notice_s);
+    return dsdn_consent_propose(c, &next, e->waives, e->signed_ms);
+}
+
+static dsdn_outcome
+dsdn_built_in_reduce_dsdn_approval_withdrawn(struct dsdn_context *c,
+                                             const struct dsdn_built_in_ev_dsdn_approval_withdrawn *e)
+{
+    return dsdn_consent_withdraw(c, e->signed_ms);
+}
+
+static dsdn_outcome
+dsdn_built_in_reduce_dsdn_approvers_adopted(struct dsdn_context *c,
+                                            const struct dsdn_built_in_ev_dsdn_approvers_adopted *e)
+{
+    const struct dsdn_approvers first = approvers_of(&e->keys, e->threshold, e->notice_s);
+    return dsdn_consent_adopt(c, &first);
 }
 
 enum {

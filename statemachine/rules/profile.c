@@ -6,6 +6,7 @@
 #include "statemachine/rules.h"
 
 #include "log/hash.h"
+#include "statemachine/approvers.h"
 #include "statemachine/catalogue_name.h"
 
 enum { AT_IDENTITY = 1, AT_SIZE = 33, AT_MODULE = 37 };
@@ -35,8 +36,8 @@ int dsdn_rules_of_genesis(const struct dsdn_ev_genesis_declared *genesis, struct
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the rules in the profile of the genesis are cut short");
     if (dsdn_genesis_version(genesis) - genesis->version_patch != DSDN_RULES(record->number))
         return dsdn_fail(error, DSDN_E_CATALOGUE,
-                         "the protocol version in a ledger's genesis must be 5.N.0 or 5.N.1");
-    if (genesis->version_patch > DSDN_GENESIS_REFERENCES)
+                         "the protocol version in a ledger's genesis must begin with 5");
+    if (genesis->version_patch & ~(DSDN_GENESIS_REFERENCES | DSDN_GENESIS_APPROVERS))
         return dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED,
                          "a later release has made this ledger's genesis; update this program");
     record->identity = rest.bytes + AT_IDENTITY;
