@@ -62,6 +62,10 @@ export interface Sent {
   id: string;
   sequence: number;
   state: State;
+  /** The rows that it changed, as it left them.  Null if the server cannot tell.  No signature covers them. */
+  changes: Entry[] | null;
+  /** The server has left some of them out. */
+  changesTruncated?: true;
   /** An earlier transaction had the same reference.  The place and the preconfirmation are that one's. */
   repeated?: true;
   /** Only in the state 'preconfirmed'.  Its signature has been checked. */
@@ -113,11 +117,39 @@ export interface Batch extends Position {
 /** The batches from `next` on no longer count. */
 export interface Rollback extends Position { type: 'rollback' }
 
-export interface ConnectOptions {
-  /** The hash that the ledger's genesis must have. */
-  genesis?: string;
+/** An auditor's signed answer, which can be stored as JSON. */
+export interface Evidence { format: 'dsdn-answer-1'; key: string; signature: string; body: string }
+/** The state that an auditor vouches for.  It was the newest at the time `as_of_ms`. */
+export interface Vouched extends Position { as_of_ms: number }
+export interface VouchedRow extends Vouched { row: Row | null; evidence: Evidence }
+/** The evidence has one item for each page. */
+export interface VouchedRows extends Vouched { rows: Row[]; evidence: Evidence[] }
+export interface VouchedPage extends VouchedRows { after: string | null }
+export interface VouchedPageOptions extends Selection { limit?: number; after?: string | null }
+export interface Trust {
+  /** The hash of the ledger's genesis. */
+  genesis: string;
+  /** The public key of the auditor's server. */
+  vouchedBy: string | Uint8Array;
+  /** How old the state may be by this machine's clock, in seconds, or Infinity; 300 by default. */
+  maxAge?: number;
+}
+
+/** Whoever has it can check the value against its hash. */
+export interface Opening<T> { salt: string; value: T }
+export interface Concealed<T> { hash: string; opening: Opening<T> }
+
+export interface AccessOptions {
   /** Seconds to wait for a server or an outcome; 120 by default. */
   timeout?: number;
+  /** Of a private ledger; also the text of its file. */
+  token?: string;
+  /** Also send the token unencrypted to another machine. */
+  allowPlainHttp?: boolean;
+}
+export interface ConnectOptions extends AccessOptions {
+  /** The hash that the ledger's genesis must have. */
+  genesis?: string;
   /** Also believe a server that is cut off from Celestia. */
   allowStale?: boolean;
 }
@@ -171,6 +203,9 @@ export class LedgerError extends Error {
   preconfirmation?: Preconfirmation;
   /** For `submit`, if it may still take effect. */
   readonly transaction?: Transaction;
+  /** Of a rejection: the rows that the other events changed. */
+  readonly changes?: Entry[] | null;
+  changesTruncated?: true;
 }
 
 /** A `Key`, or one whose secret is elsewhere, such as in a KMS. */
@@ -204,6 +239,8 @@ export interface Ledger {
   confirm(preconfirmation: Preconfirmation): Promise<Sent>;
   /** Makes the bytes for POST /bundles, without a request. */
   sign(key: Signer, events: Event | Event[], terms: Terms): Promise<Transaction>;
+  /** For a key that signs elsewhere.  The nonce is not reserved. */
+  nextNonce(publicKey: string | Uint8Array): Promise<number>;
   row(table: string, key: KeyColumn | KeyColumn[], options?: ReadOptions): Promise<Row | null>;
   /** The same, and which state it is from. */
   read(table: string, key: KeyColumn | KeyColumn[], options?: ReadOptions): Promise<Reading>;
@@ -216,5 +253,31 @@ export interface Ledger {
   subscribe(options?: SubscribeOptions): AsyncGenerator<Batch | Rollback, void>;
 }
 
+/** It only reads, and checks an auditor's signature of all that it returns. */
+export interface VouchedLedger {
+  row(table: string, key: KeyColumn | KeyColumn[]): Promise<Row | null>;
+  /** The same, with its evidence. */
+  read(table: string, key: KeyColumn | KeyColumn[]): Promise<VouchedRow>;
+  /** Fails with CURSOR_GONE if the state is not that of the previous page. */
+  page(table: string, options?: VouchedPageOptions): Promise<VouchedPage>;
+  /** All selected rows, from one state. */
+  rows(table: string, selection?: Selection): Promise<Row[]>;
+  /** The same, with their evidence. */
+  list(table: string, selection?: Selection): Promise<VouchedRows>;
+}
+
+/** With the URL of an auditor's server. */
+export function connect(urls: string | string[], options: AccessOptions & Trust): Promise<VouchedLedger>;
 /** With the URLs of both the sequencer and its standby, the client uses whichever works. */
 export function connect(urls: string | string[], options?: ConnectOptions): Promise<Ledger>;
+
+/** Signs without a connection, by the schema and the nonce that a back end has passed on. */
+export function sign(schema: Omit<Schema, 'tables' | 'codes'>, key: Signer, events: Event | Event[], terms: Terms): Promise<Transaction>;
+/** Gives the row if the evidence is the auditor's recent answer to this question, and fails otherwise.  It makes no request. */
+export function checkRow(evidence: Evidence, table: string, key: KeyColumn | KeyColumn[], trust: Trust): Promise<VouchedRow>;
+/** The same for all pages of a selection. */
+export function checkRows(evidence: Evidence[], table: string, selection: Selection, trust: Trust): Promise<VouchedRows>;
+/** Put the hash into an event, and keep the opening where it can be deleted. */
+export function conceal<T extends string | Uint8Array>(value: T): Promise<Concealed<T>>;
+/** Gives the opening's value, or fails with BAD_OPENING. */
+export function reveal<T extends string | Uint8Array>(hash: string | Uint8Array, opening: Opening<T>): Promise<T>;

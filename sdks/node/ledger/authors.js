@@ -6,10 +6,9 @@
 
 /** @import * as api from '../ledger.js' */
 /** @import {Servers} from './servers.js' */
-import {binary, fromHex, integer, join, toHex} from './encoding.js';
-import {invalid} from './errors.js';
+import {fromHex, integer, join, toHex} from './encoding.js';
 import {referenceFrame, secretOf} from './references.js';
-import {randomBytes, seal, signatureOf, taggedHash} from './signing.js';
+import {publicKeyOf, randomBytes, seal, signatureOf, taggedHash} from './signing.js';
 
 /** A promise can lapse in an outage of about an hour, and its transaction must still be able to run then. */
 export const PROMISED_LIFETIME_MS = 86400000;
@@ -74,6 +73,16 @@ export class Author {
     this.nonce = this.kept;
     this.askAgain();
   }
+
+  /** @param {string} genesis @param {Draft} draft @param {number} nonce @param {number} validUntil */
+  async sign(genesis, {key, frames, reference}, nonce, validUntil) {
+    if (reference === undefined) return seal(genesis, key, frames, nonce, validUntil);
+    this.secret ??= secretOf(genesis, this.publicKey, key).catch((failure) => {
+      this.secret = null;
+      throw failure;
+    });
+    return seal(genesis, key, [...frames, await referenceFrame(await this.secret, reference)], nonce, validUntil);
+  }
 }
 
 export class Authors {
@@ -97,8 +106,7 @@ export class Authors {
 
   /** @param {api.Signer} key */
   ofKey(key) {
-    if (typeof key?.sign !== 'function') throw invalid('the key', 'must be a Key, or have the members publicKey and sign');
-    return this.#authors.get(/** @type {string} */ (key.publicKey)) ?? this.of(toHex(binary(key.publicKey, 'the public key', 32)));
+    return this.of(publicKeyOf(key));
   }
 
   /** The first of `count` nonces in a row.  Calls of one turn share a request, and so do those that come while one is under way.
@@ -144,12 +152,18 @@ export class Authors {
         break;
       } catch (/** @type {any} */ failure) {
         if (failure.code === 'EXPIRED' || failure.code === 'BAD_SIGNATURE') author.permit = null;
-        if (['UNAVAILABLE', 'WRONG_GENESIS', 'BAD_SIGNATURE'].includes(failure.code)) throw failure;
+        if (['UNAVAILABLE', 'UNAUTHORIZED', 'WRONG_GENESIS', 'BAD_SIGNATURE'].includes(failure.code)) throw failure;
         if (failure.code !== 'NO_AUTHORITY') break;
       }
     }
-    const {nonce, pending = 0} = await servers.ask(path, {}, {anyAge: true, since});
-    return {first: Math.max(author.nonce, nonce, pending) + 1, shared: false};
+    const next = await this.nextNonce(author.publicKey, since);
+    return {first: Math.max(author.nonce + 1, next), shared: false};
+  }
+
+  /** It is not handed out, so another caller can get the same.  @param {string} publicKey @param {number} [since] */
+  async nextNonce(publicKey, since) {
+    const {nonce, pending = 0} = await this.#servers.ask(`/nonce/${publicKey}`, {}, {anyAge: true, since});
+    return Math.max(nonce, pending) + 1;
   }
 
   /** @param {Author} author @param {api.Signer} key */
@@ -163,13 +177,8 @@ export class Authors {
   }
 
   /** @param {Author} author @param {Draft} draft @param {number} nonce @param {number} validUntil */
-  async sign(author, {key, frames, reference}, nonce, validUntil) {
-    if (reference === undefined) return seal(this.#genesis, key, frames, nonce, validUntil);
-    author.secret ??= secretOf(this.#genesis, author.publicKey, key).catch((failure) => {
-      author.secret = null;
-      throw failure;
-    });
-    return seal(this.#genesis, key, [...frames, await referenceFrame(await author.secret, reference)], nonce, validUntil);
+  sign(author, draft, nonce, validUntil) {
+    return author.sign(this.#genesis, draft, nonce, validUntil);
   }
 
   /** The random part keeps equal events apart, if two processes do get the same nonce.  @param {number} lifetimeMs */

@@ -13,6 +13,12 @@ export function toHex(bytes) {
   return hex;
 }
 
+/** @param {number} digits */
+export const isHexOf = (digits) => (/** @type {unknown} */ value) => typeof value === 'string' && value.length === digits && !/[^0-9a-f]/i.test(value);
+
+/** UTF-8 has no form for half a surrogate pair.  @param {unknown} value @returns {value is string} */
+export const isUnicode = (value) => typeof value === 'string' && !/\p{Cs}/u.test(value);
+
 /** The digits must have been checked.  @param {string} hex */
 export function fromHex(hex) {
   const digit = (/** @type {number} */ at) => (hex.charCodeAt(at) & 15) + 9 * (hex.charCodeAt(at) >> 6);
@@ -60,7 +66,7 @@ export function binary(value, place, width) {
 
 /** @param {unknown} value @param {string} place */
 function text(value, place) {
-  if (typeof value !== 'string' || value.includes('\0') || /\p{Cs}/u.test(value)) throw invalid(place, 'must be Unicode text without U+0000');
+  if (!isUnicode(value) || value.includes('\0')) throw invalid(place, 'must be Unicode text without U+0000');
   return new TextEncoder().encode(value);
 }
 

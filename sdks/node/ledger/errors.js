@@ -4,8 +4,8 @@
 
 export class LedgerError extends Error {
   /** @param {string} code @param {string} message
-   * @param {Pick<api.LedgerError, 'id' | 'event' | 'outcome' | 'state' | 'repeated' | 'preconfirmation' | 'transaction'>} [details] */
-  constructor(code, message, {id, event, outcome, state, repeated, preconfirmation, transaction} = {}) {
+   * @param {Pick<api.LedgerError, 'id' | 'event' | 'outcome' | 'state' | 'repeated' | 'preconfirmation' | 'transaction' | 'changes' | 'changesTruncated'>} [details] */
+  constructor(code, message, {id, event, outcome, state, repeated, preconfirmation, transaction, changes, changesTruncated} = {}) {
     super(`${code}: ${message}`);
     this.name = 'LedgerError';
     this.code = code;
@@ -15,8 +15,9 @@ export class LedgerError extends Error {
     this.state = state;
     this.repeated = repeated;
     this.preconfirmation = preconfirmation;
-    // Whoever reads a log with these bytes could submit them, so they are not printed with the error.
-    Object.defineProperty(this, 'transaction', {value: transaction});
+    this.changesTruncated = changesTruncated;
+    // Whoever reads a log with these bytes could submit them, so they are not printed with the error.  Nor are rows, which may be private.
+    Object.defineProperties(this, {transaction: {value: transaction}, changes: {value: changes}});
   }
 }
 

@@ -3,18 +3,20 @@
 /** @import * as api from '../ledger.js' */
 /** @import {Event, KeyColumn, Row, Schema} from '../ledger.js' */
 /** @import {Draft} from './authors.js' */
-import {Authors, PROMISED_LIFETIME_MS} from './authors.js';
-import {encodeEvents} from './encoding.js';
+import {TRUST_OPTIONS, checkRow, checkRows, trustOf} from './answers.js';
+import {Author, Authors, PROMISED_LIFETIME_MS} from './authors.js';
+import {conceal, reveal} from './concealment.js';
+import {binary, encodeEvents, toHex} from './encoding.js';
 import {LedgerError, flag, invalid, isPreconfirmed, known, refusal} from './errors.js';
 import {Outbox} from './outbox.js';
 import {Preconfirmations} from './preconfirmations.js';
 import {trimmedReference} from './references.js';
-import {SELECTION_OPTIONS, keyText, selectionQuery, selects, sorted} from './selection.js';
+import {PAGE_ROWS_MAX, SELECTION_OPTIONS, keyText, limitText, selectionQuery, selects, sorted, tablePath} from './selection.js';
 import {Servers} from './servers.js';
-import {Key, authorOf, isSigned, unseal} from './signing.js';
+import {Key, authorOf, isSigned, publicKeyOf, unseal} from './signing.js';
 import {Streams} from './streams.js';
-
-const PAGE_ROWS_MAX = 1000;
+import {tokenFor} from './tokens.js';
+import {VouchedLedger} from './vouched.js';
 
 /** @param {unknown} state @returns {Record<string, string>} */
 const stateQuery = (state) => (isPreconfirmed(state, 'state') ? {state: 'preconfirmed'} : {});
@@ -33,6 +35,18 @@ function draftOf(schema, {key, events, atomic, reference}) {
     throw new LedgerError('UNSUPPORTED', 'this ledger does not remember references yet, so a repetition would count again; its operator can adopt them');
   }
   return {key, frames: encodeEvents(schema, events, atomic), reference};
+}
+
+/** @param {Author} author @param {Schema} schema @param {api.Signer} key @param {Event | Event[]} events @param {api.Terms} terms */
+function signAs(author, schema, key, events, terms) {
+  const {validUntil = 0, ...others} = known(terms, ['nonce', 'validUntil', 'atomic', 'reference']);
+  return author.sign(schema.genesis, draftOf(schema, orderOf(key, events, others)), terms?.nonce, validUntil);
+}
+
+/** @param {Schema} schema @param {api.Signer} key @param {Event | Event[]} events @param {api.Terms} terms */
+async function sign(schema, key, events, terms) {
+  if (!Array.isArray(schema?.events)) throw invalid('the schema', "must be a connected client's");
+  return signAs(new Author(publicKeyOf(key)), schema, key, events, terms);
 }
 
 /** @param {api.Stamp} answer @returns {api.Source} */
@@ -59,8 +73,13 @@ class Ledger {
 
   /** @param {api.Signer} key @param {Event | Event[]} events @param {api.Terms} terms */
   async sign(key, events, terms) {
-    const {validUntil = 0, ...others} = known(terms, ['nonce', 'validUntil', 'atomic', 'reference']);
-    return this.#authors.sign(this.#authors.ofKey(key), draftOf(this.schema, orderOf(key, events, others)), terms?.nonce, validUntil);
+    return signAs(this.#authors.ofKey(key), this.schema, key, events, terms);
+  }
+
+  /** @param {string | Uint8Array} publicKey @param {object} [options] */
+  async nextNonce(publicKey, options) {
+    known(options, []);
+    return this.#authors.nextNonce(toHex(binary(publicKey, 'the public key', 32)));
   }
 
   /** @param {api.Signer} key @param {Event | Event[]} events @param {api.PrepareOptions} [options] */
@@ -133,7 +152,7 @@ class Ledger {
   /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {boolean} proof @param {unknown} options */
   async #entry(table, key, proof, options) {
     const {state} = /** @type {api.ReadOptions} */ (options && typeof options === 'object' ? known(options, proof ? [] : ['state']) : {});
-    return this.#servers.ask(`/row/${encodeURIComponent(table)}`, {key: keyText(key), proof: String(proof), ...stateQuery(state)});
+    return this.#servers.ask(tablePath('row', table), {key: keyText(key), proof: String(proof), ...stateQuery(state)});
   }
 
   /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {api.ReadOptions} [options] */
@@ -155,7 +174,6 @@ class Ledger {
   /** @param {string} table @param {api.PageOptions} [options] */
   async page(table, options) {
     const {limit = 100, after, state, ...selection} = known(options, [...SELECTION_OPTIONS, 'limit', 'after', 'state']);
-    if (!Number.isInteger(limit) || limit < 1 || limit > PAGE_ROWS_MAX) throw invalid('limit', `must be 1 to ${PAGE_ROWS_MAX}`);
     const page = await this.#page(table, {...selectionQuery(selection), ...stateQuery(state)}, limit, after ?? null);
     return {...page, rows: page.rows.map(({row}) => row)};
   }
@@ -163,7 +181,7 @@ class Ledger {
   /** @param {string} table @param {Record<string, string>} query @param {number} limit @param {string | null} after
    * @returns {Promise<api.Source & {rows: {key: string, row: Row}[], after: string | null}>} */
   async #page(table, query, limit, after) {
-    const page = await this.#servers.ask(`/rows/${encodeURIComponent(table)}`, {...query, limit: String(limit), ...(after === null ? {} : {after})});
+    const page = await this.#servers.ask(tablePath('rows', table), {...query, limit: limitText(limit), ...(after === null ? {} : {after})});
     return {...sourceOf(page), rows: page.rows, after: page.more ? page.after ?? page.rows.at(-1).key : null};
   }
 
@@ -251,16 +269,18 @@ async function loadSchema(servers, anyAge = false) {
 /** @param {string} url */
 const isPlainUrl = (url) => URL.canParse(url) && !new URL(url).username && !new URL(url).password;
 
-/** @param {string | string[]} urls @param {api.ConnectOptions} [options] */
+/** @param {string | string[]} urls @param {api.ConnectOptions & Partial<api.Trust>} [options] */
 async function connect(urls, options) {
-  const {genesis, timeout = 120, allowStale} = known(options, ['genesis', 'timeout', 'allowStale']);
+  const isVouched = 'vouchedBy' in Object(options); // a setting that is missing must not turn the check off
+  const given = known(options, ['timeout', 'token', 'allowPlainHttp', ...isVouched ? TRUST_OPTIONS : ['genesis', 'allowStale', 'vouchedBy']]);
+  const {genesis, timeout = 120, allowStale} = given;
   if (genesis !== undefined && typeof genesis !== 'string') throw invalid('genesis', 'must be hex digits');
   const all = [urls].flat().map(String);
   if (!all.length || !all.every((url) => /^https?:\/\//i.test(url))) throw invalid('each URL', 'must begin with http:// or https://');
   if (!all.every(isPlainUrl)) throw invalid('each URL', 'must be well-formed, and have no user or password');
   if (!(Number.isFinite(timeout) && timeout > 0)) throw invalid('timeout', 'must be a positive number of seconds');
-  const servers = new Servers(all, 1000 * timeout, genesis, flag(allowStale, 'allowStale'));
-  return new Ledger(servers, await loadSchema(servers, true));
+  const servers = new Servers(all, {timeoutMs: 1000 * timeout, genesis, allowStale: flag(allowStale, 'allowStale'), token: tokenFor(all, given)});
+  return isVouched ? new VouchedLedger(servers, trustOf(given)) : new Ledger(servers, await loadSchema(servers, true));
 }
 
-export {Key, LedgerError, connect};
+export {Key, LedgerError, checkRow, checkRows, conceal, connect, reveal, sign};

@@ -11,7 +11,7 @@
 import {join} from './encoding.js';
 import {refusal} from './errors.js';
 import {mayPass} from './servers.js';
-import {readAnswer, readLines, request} from './transport.js';
+import {readAnswer, readLines} from './transport.js';
 
 const OVERLAP_MAX = 4; // with the open response and a stream, these are a browser's six connections
 const ANSWERS_SILENT_MS = 12000; // the response begins at once, and has a line every 5 seconds
@@ -31,8 +31,13 @@ const UNSETTLED = ['preconfirmed', 'included'];
  * @property {number} [sequence]
  * @property {number} [bundle]
  * @property {number} [included_height]
+ * @property {api.Entry[] | null} [changes]
+ * @property {boolean} [changes_truncated]
  * @property {number} [rejected_events]
  * @property {number} [event] */
+
+/** @param {Line} line @returns {Pick<api.Sent, 'changes' | 'changesTruncated'>} */
+export const changesOf = ({changes = null, changes_truncated: isTruncated}) => (isTruncated ? {changes, changesTruncated: true} : {changes});
 
 /** @typedef {{line: (line: Line) => void, failure: (failure: unknown) => void}} Listener */
 
@@ -104,7 +109,7 @@ export class Link {
     let url = preconfirm ? `${this.#route}&preconfirm=true` : this.#route;
     if (joins?.head) url += `&join=${encodeURIComponent(joins.head.join)}`;
     if (joins?.head?.skipped !== undefined) url += `&number=${++this.#number}${this.isIdle ? '' : `&after=${this.#number - 1}`}`;
-    const exchange = request(url, {body: join(transactions.map(({bytes}) => bytes))});
+    const exchange = this.#servers.request(url, {body: join(transactions.map(({bytes}) => bytes))});
     /** @type {Post} */
     const post = {transactions, ids: new Set(transactions.map(({id}) => id)), joins, exchange, head: null, onJudged};
     const timer = setTimeout(exchange.cut, Math.min(this.#servers.attemptMs, ANSWERS_SILENT_MS), 'no answer came in time');

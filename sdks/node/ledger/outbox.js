@@ -19,7 +19,7 @@
 /** @import {Servers} from './servers.js' */
 import {PROMISED_LIFETIME_MS} from './authors.js';
 import {LedgerError} from './errors.js';
-import {Link} from './links.js';
+import {Link, changesOf} from './links.js';
 import {REFERENCE_FRAME_BYTES} from './references.js';
 import {describe, nextTurn, pauseMs} from './servers.js';
 
@@ -479,7 +479,7 @@ export class Outbox {
   #handleOutcome(call, line) {
     const {id, code = 'MALFORMED', message = '', event} = line;
     /** @type {api.Sent} */
-    const sent = {id, sequence: Number(line.sequence), state: 'included'};
+    const sent = {id, sequence: Number(line.sequence), state: 'included', ...changesOf(line)};
     if (line.repeated) sent.repeated = true;
     this.#trouble = null;
     call.lastLine = line;
@@ -559,7 +559,7 @@ export class Outbox {
 
   /** @param {Call} call @param {any} failure Not the ledger's answer to its transaction. */
   #fail(call, failure) {
-    this.#end(call).reject(call.inDoubt ? this.#unknown(call, failure?.message) : failure);
+    this.#end(call).reject(call.inDoubt ? this.#unknown(call, failure?.message, failure?.code === 'UNAUTHORIZED') : failure);
   }
 
   /** @param {Call} call @param {Line} line */
@@ -567,11 +567,12 @@ export class Outbox {
     return new LedgerError(code, message, {outcome: 'refused', ...(inDoubt && transaction && {id: transaction.id, transaction})});
   }
 
-  /** @param {Call} call @param {string} reason */
-  #unknown(call, reason) {
+  /** A refused token says nothing about bytes that have left, but somebody must replace it.  @param {Call} call @param {string} reason */
+  #unknown(call, reason, lacksToken = false) {
     const {transaction} = call, advice = hasReference(call) ? 'repeat the call with the same reference' : 'submit it again';
     const message = `transaction ${transaction?.id} may be in the log, or get there later (${reason}); ${advice} to learn its outcome`;
-    return new LedgerError('OUTCOME_UNKNOWN', message, {id: transaction?.id, outcome: 'unknown', transaction: transaction ?? undefined});
+    const code = lacksToken ? 'UNAUTHORIZED' : 'OUTCOME_UNKNOWN';
+    return new LedgerError(code, message, {id: transaction?.id, outcome: 'unknown', transaction: transaction ?? undefined});
   }
 
   /** @param {Call} call */

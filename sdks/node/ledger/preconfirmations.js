@@ -1,13 +1,14 @@
 // preconfirmations.js: checks the sequencer's early answers (docs/formats/preconfirmation.md), and later whether they were kept.
 //
-// An early answer is made from the signed members alone, and never from the rest of its line.  Which key is the sequencer's, and what is
-// on Celestia, is the word of the servers.  Only an audit checks those.
+// An early answer is made from the signed members alone, except for its `changes`.  Those, which key is the sequencer's, and what is on
+// Celestia, are the word of the servers.  Only an audit checks them.
 
 /** @import * as api from '../ledger.js' */
 /** @import {Line} from './links.js' */
 /** @import {Servers} from './servers.js' */
-import {fromHex, integer, toHex} from './encoding.js';
+import {fromHex, integer, isHexOf, toHex} from './encoding.js';
 import {LedgerError} from './errors.js';
+import {changesOf} from './links.js';
 import {repeats} from './references.js';
 import {pauseMs, sleep} from './servers.js';
 import {eventCount, taggedHash, unseal, verifies} from './signing.js';
@@ -18,8 +19,6 @@ const OUTCOME_NAMES = ['OK', 'DUPLICATE', 'STALE', 'EXPIRED', 'CONFLICT', 'BAD_S
 const OK = 0, NO_EFFECT = 10, UNDONE = 16712455;
 const [hashLeaf, hashNode, hashStatement] = ['dsdn/preconf/leaf/1', 'dsdn/preconf/node/1', 'dsdn/preconf/1'].map(taggedHash);
 
-/** @param {number} digits */
-const isHexOf = (digits) => (/** @type {unknown} */ value) => typeof value === 'string' && value.length === digits && !/[^0-9a-f]/i.test(value);
 /** @param {number} most */
 const isUpTo = (most) => (/** @type {any} */ value) => Number.isInteger(value) && value >= 0 && value <= most;
 /** @param {(item: unknown) => boolean} isItem @param {number} least @param {number} most */
@@ -90,7 +89,7 @@ export class Preconfirmations {
     if (!await this.#isBySequencer(preconfirmation)) return null;
     const {rejected_events: rejected, event, code = '', message} = await this.#promisedLine(preconfirmation);
     /** @type {api.Sent} */
-    const sent = {id, sequence, state: 'preconfirmed', preconfirmation, transaction};
+    const sent = {id, sequence, state: 'preconfirmed', ...changesOf(line), preconfirmation, transaction};
     if (promisedId !== id) sent.repeated = true;
     return rejected ? new LedgerError(code, message ?? line.message ?? '', {...sent, event, outcome: 'rejected'}) : sent;
   }
@@ -116,8 +115,8 @@ export class Preconfirmations {
     if (!line.included_height) throw new LedgerError('OUTCOME_UNKNOWN', `the server does not say when transaction ${id} reached Celestia`, {id, outcome: 'unknown'});
     if (line.included_height > preconfirmation.by_height) throw notKept(`reached Celestia at height ${line.included_height}, after ${preconfirmation.by_height}`);
     const {rejected_events: rejected, code = '', message = '', event} = line;
-    if (rejected) throw new LedgerError(code, message, {id, event, outcome: 'rejected', state: 'included'});
-    return {id, sequence: preconfirmation.sequence, state: 'included'};
+    if (rejected) throw new LedgerError(code, message, {id, event, outcome: 'rejected', state: 'included', ...changesOf(line)});
+    return {id, sequence: preconfirmation.sequence, state: 'included', ...changesOf(line)};
   }
 
   /** Without the transaction's bytes, no request can wait for it.  @param {string} id @param {number} byHeight @param {number} since

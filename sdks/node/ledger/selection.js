@@ -5,6 +5,16 @@ import {toHex} from './encoding.js';
 import {invalid} from './errors.js';
 
 export const SELECTION_OPTIONS = ['index', 'prefix', 'from', 'to'];
+export const PAGE_ROWS_MAX = 1000;
+
+/** @param {'row' | 'rows'} route @param {string} table */
+export const tablePath = (route, table) => `/${route}/${encodeURIComponent(table)}`;
+
+/** @param {number} limit */
+export function limitText(limit) {
+  if (!Number.isInteger(limit) || limit < 1 || limit > PAGE_ROWS_MAX) throw invalid('limit', `must be 1 to ${PAGE_ROWS_MAX}`);
+  return String(limit);
+}
 
 /** @param {api.KeyColumn} column */
 function columnText(column) {

@@ -3,9 +3,9 @@
 // Every answer and heartbeat that a read relies on passes Servers.check.  The local clock only measures how long something takes.
 
 /** @import * as api from '../ledger.js' */
-/** @import {Exchange, Reply} from './transport.js' */
+/** @import {Content, Exchange, Reply} from './transport.js' */
 import {LedgerError, refusal} from './errors.js';
-import {readAnswer, readLines, request} from './transport.js';
+import {REDIRECTIONS, readAnswer, readBody, readLines, request} from './transport.js';
 
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 2000;
@@ -45,7 +45,9 @@ function isBehind({cursor, next, height = 0}, seen) {
 
 /** @typedef {{sequence: number, bundle: number}} Place Of a transaction. */
 
-/** @typedef {{path: string, query: Record<string, string>, permit?: string, seen?: Stamp, anyAge?: boolean, promised?: Place | false}} Request */
+/** Makes the answer from a success, or fails.  @typedef {(signature: ReturnType<Reply['header']>, body: string, query: Record<string, string>) => Promise<any>} Check */
+
+/** @typedef {{path: string, query: Record<string, string>, permit?: string, check?: Check, seen?: Stamp, anyAge?: boolean, promised?: Place | false}} Request */
 
 /** Whether the state of an answer lacks that place.  @param {api.Stamp} answer @param {Place} place */
 function lacks({next, preconfirmed}, {sequence, bundle}) {
@@ -59,8 +61,11 @@ const cutAll = (exchanges) => exchanges.forEach(({cut}) => cut('no answer came i
 /** Asking this server again will not help. */
 class WrongServer extends LedgerError {}
 
-/** Some caches ignore Cache-Control, so no URL is used twice.  @param {string} path @param {Record<string, string>} query */
-const uncached = (path, query) => `${path}?${new URLSearchParams({...query, _: Math.random().toString(36).slice(2)})}`;
+/** Some caches ignore Cache-Control, so no URL is used twice.  @param {Record<string, string>} query */
+const uncached = (query) => ({...query, _: Math.random().toString(36).slice(2)});
+
+/** @param {string} url @param {LedgerError} failure Of a check of its answer. */
+const wrongAnswer = (url, {code, message}) => new WrongServer(code, `${url}: ${message.replace(/^\w+: /, '')}`);
 
 /** Repeats requests while a server restarts, is busy or is behind, at each of the URLs in turn.  If one is silent, all are asked at once.
  * Asking all from the start would double the load of every read. */
@@ -75,9 +80,11 @@ export class Servers {
   #standbys = new Set();
   /** @type {number | undefined} The time of the server that answered last, less performance.now(). */
   #clockOffset;
+  #token;
 
-  /** @param {string[]} urls @param {number} timeoutMs @param {string | undefined} genesis @param {boolean} allowStale */
-  constructor(urls, timeoutMs, genesis, allowStale) {
+  /** @param {string[]} urls @param {{timeoutMs: number, genesis?: string, allowStale: boolean, token?: string}} options */
+  constructor(urls, {timeoutMs, genesis, allowStale, token}) {
+    this.#token = token;
     this.urls = [...new Set(urls.map((url) => url.replace(/\/+$/, '')))];
     this.url = this.urls[0];
     this.timeoutMs = timeoutMs;
@@ -100,6 +107,11 @@ export class Servers {
     return this.#newest?.height ?? 0;
   }
 
+  /** Every request begins here.  @param {string} url @param {Content} [content] */
+  request(url, content = {}) {
+    return request(url, this.#token ? {...content, headers: {...content.headers, Authorization: `Bearer ${this.#token}`}} : content);
+  }
+
   /** Goes on to the next URL.  @param {string} url */
   leave(url) {
     this.#answering.delete(url);
@@ -108,6 +120,8 @@ export class Servers {
 
   /** Checks whose response this is, and learns that server's time.  @param {string} url @param {Reply} response */
   identify(url, response) {
+    if (response.status === 401) throw new WrongServer('UNAUTHORIZED', `${url} ${this.#token ? 'refuses this token' : 'needs a token'}`);
+    if (this.#token && REDIRECTIONS.includes(response.status)) throw new WrongServer('UNSUPPORTED', `${url} redirects, and a token does not follow`);
     const stamp = stampOf(url, response);
     if (!response.ok && stamp.genesis === undefined) return stamp; // it may be a proxy's
     this.#check(stamp, {anyAge: true});
@@ -163,10 +177,13 @@ export class Servers {
   }
 
   /** @param {string} url @param {Request} asked @param {Exchange[]} exchanges Its own is added. */
-  async #askOne(url, {path, query, permit, seen, anyAge, promised}, exchanges) {
-    const exchange = request(url + uncached(path, query), {headers: permit ? {'Dsdn-Nonce-Proof': permit} : {}});
+  async #askOne(url, {path, query, permit, check, seen, anyAge, promised}, exchanges) {
+    const sent = uncached(query), exchange = this.request(`${url}${path}?${new URLSearchParams(sent)}`, {headers: permit ? {'Dsdn-Nonce-Proof': permit} : {}});
     exchanges.push(exchange);
-    const response = await exchange.reply, answer = await readAnswer(response);
+    const response = await exchange.reply;
+    const answer = check && response.ok ?
+      await check(response.header('dsdn-answer'), await readBody(response), sent).catch((failure) => { throw wrongAnswer(url, failure); }) :
+      await readAnswer(response);
     if (permit && answer?.code === 'NO_AUTHORITY' && this.identify(url, response).genesis) this.#standbys.add(url);
     else this.#admit(url, response, answer, {seen, anyAge: anyAge && (response.ok || Boolean(permit))});
     if (promised && response.ok && lacks(answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
@@ -215,14 +232,14 @@ export class Servers {
   }
 
   /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.  A `permit` for nonces is for the sequencer, so a standby's refusal is the answer.
-   * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number, permit?: string}} [options] */
-  async ask(path, query = {}, {anyAge = false, since = performance.now(), permit} = {}) {
+   * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number, permit?: string, check?: Check}} [options] */
+  async ask(path, query = {}, {anyAge = false, since = performance.now(), permit, check} = {}) {
     const attempts = {since, failures: new Map()}, seen = this.#newest, promised = query.state === 'preconfirmed' && this.#promised;
     for (;;) {
       const {url} = this;
       let response, answer;
       try {
-        ({response, answer} = await this.#askAny(url, {path, query, permit, seen, anyAge, promised}));
+        ({response, answer} = await this.#askAny(url, {path, query, permit, check, seen, anyAge, promised}));
       } catch (failure) {
         await this.#recover(url, failure, attempts);
         continue;
@@ -234,7 +251,7 @@ export class Servers {
 
   /** The lines of one connection, from its first stamp on.  @param {string} url @param {Record<string, string>} query @param {AbortSignal} [signal] */
   async* #stream(url, query, signal) {
-    const {reply, cut} = request(url + uncached('/changes', query)), cutOff = () => cut();
+    const {reply, cut} = this.request(`${url}/changes?${new URLSearchParams(uncached(query))}`), cutOff = () => cut();
     let seen = this.#newest, checked = false;
     signal?.addEventListener('abort', cutOff);
     try {

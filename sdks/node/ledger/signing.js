@@ -72,6 +72,12 @@ export class Key {
   }
 }
 
+/** @param {api.Signer} key */
+export function publicKeyOf(key) {
+  if (typeof key?.sign !== 'function') throw invalid('the key', 'must be a Key, or have the members publicKey and sign');
+  return key instanceof Key ? key.publicKey : toHex(binary(key.publicKey, 'the public key', 32));
+}
+
 /** Any signer's.  It gets a copy, and what it gives is copied.  @param {api.Signer} key @param {Uint8Array} digest */
 export async function signatureOf(key, digest) {
   const signature = await key.sign(new Uint8Array(digest));

@@ -1,6 +1,9 @@
 // transport.js: one HTTP request, and its response as text.  Every request of the client goes through here.
 //
 // A browser has only `fetch`.  Node uses node:http, which takes far less CPU time, and leaves only redirections to `fetch`.
+// A request with a token follows no redirection, and takes no proxy to this machine.
+
+import {isLoopback} from './tokens.js';
 
 /** @typedef {object} Reply
  * @property {number} status
@@ -13,14 +16,14 @@
 
 /** With a body, the request is a POST.  @typedef {{body?: Uint8Array<ArrayBuffer>, headers?: Record<string, string>}} Content */
 
-const REDIRECTIONS = [301, 302, 303, 307, 308];
+export const REDIRECTIONS = [0, 301, 302, 303, 307, 308]; // a browser hides the status of one that it does not follow
 const IDLE_MS = 30000;
 const UNREAD_MAX = 1 << 16; // characters of a body
 
 /** Other runtimes imitate only parts of node:http. */
 const isNode = globalThis.navigator?.userAgent?.startsWith('Node.js');
 
-/** @type {Map<string, import('node:http').Agent>} By origin. */
+/** @type {Map<string, import('node:http').Agent>} By origin, and by whether they take no proxy. */
 const agents = new Map();
 
 /** A stream's own iterator would drop what arrived before a failure.  @param {import('node:http').IncomingMessage} response @returns {Reply} */
@@ -48,9 +51,10 @@ function replyFrom(response) {
 /** Some firewalls refuse a request without a User-Agent.  @param {URL} url @param {Content} content @returns {Exchange} */
 function overHttp(url, {body, headers}) {
   const http = url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
-  const {proxyEnv} = /** @type {any} */ (http.globalAgent).options ?? {};
-  const agent = agents.get(url.origin) ?? new http.Agent({keepAlive: true, timeout: IDLE_MS, proxyEnv});
-  agents.set(url.origin, agent);
+  const isDirect = Boolean(headers?.Authorization) && isLoopback(url), route = `${url.origin} ${isDirect}`;
+  const proxyEnv = isDirect ? undefined : /** @type {any} */ (http.globalAgent).options?.proxyEnv;
+  const agent = agents.get(route) ?? new http.Agent({keepAlive: true, timeout: IDLE_MS, proxyEnv});
+  agents.set(route, agent);
   const options = {agent, method: body ? 'POST' : 'GET', headers: {'User-Agent': 'dsdn-ledger-js', ...headers}};
   /** @type {PromiseWithResolvers<Reply>} */
   const {promise, resolve, reject} = Promise.withResolvers();
@@ -91,7 +95,8 @@ function overHttp(url, {body, headers}) {
 /** @param {string} url @param {Content} content @returns {Exchange} */
 function overFetch(url, {body, headers}) {
   const controller = new AbortController();
-  const options = {method: body ? 'POST' : 'GET', body, headers, signal: controller.signal};
+  /** @type {RequestInit} */
+  const options = {method: body ? 'POST' : 'GET', body, headers, redirect: headers?.Authorization ? 'manual' : 'follow', signal: controller.signal};
   const reply = fetch(url, options).then(({status, ok, headers: received, body: stream}) => {
     const reader = stream?.getReader(), decoder = new TextDecoder();
     const read = async () => {
@@ -108,18 +113,24 @@ export function request(url, content = {}) {
   if (!isNode) return overFetch(url, content);
   let exchange = overHttp(new URL(url), content);
   const reply = exchange.reply.then((first) => {
-    if (!REDIRECTIONS.includes(first.status)) return first;
+    if (!REDIRECTIONS.includes(first.status) || content.headers?.Authorization) return first;
     exchange.cut();
     return (exchange = overFetch(url, content)).reply;
   });
   return {reply, cut: (reason) => exchange.cut(reason)};
 }
 
-/** Null unless the response is JSON.  @param {Reply} reply */
-export async function readAnswer(reply) {
+/** @param {Reply} reply */
+export async function readBody(reply) {
   let content = '';
   for (let text; (text = await reply.read()) !== null;) content += text;
-  return reply.header('content-type')?.includes('json') ? JSON.parse(content) : null;
+  return content;
+}
+
+/** Null unless the response is JSON.  The body of a 401 is ignored, since it might quote the token.  @param {Reply} reply */
+export async function readAnswer(reply) {
+  const content = await readBody(reply);
+  return reply.status !== 401 && reply.header('content-type')?.includes('json') ? JSON.parse(content) : null;
 }
 
 /** Yields the complete lines that have arrived.  @param {Reply} reply @param {Exchange['cut']} cut @param {number} silentMs */

@@ -95,12 +95,14 @@ class Call:
         message = f"transaction {self.transaction.id} has had no effect, and never can ({line['code']}: {line['message']})"
         return LedgerError("NEVER", message, self.transaction.id, outcome="never")
 
-    def unknown(self, reason: str) -> LedgerError:
+    def unknown(self, reason: str, *, lacks_token: bool = False) -> LedgerError:
+        """A refused token says nothing about bytes that have left, but somebody must replace it."""
         assert self.transaction
         message = (
             f"transaction {self.transaction.id} may be in the log, or get there later ({reason}); submit it again to learn its outcome"
         )
-        return LedgerError("OUTCOME_UNKNOWN", message, self.transaction.id, outcome="unknown", transaction=self.transaction)
+        code = "UNAUTHORIZED" if lacks_token else "OUTCOME_UNKNOWN"
+        return LedgerError(code, message, self.transaction.id, outcome="unknown", transaction=self.transaction)
 
 
 def in_sending_order(calls: list[Call]) -> list[Call]:

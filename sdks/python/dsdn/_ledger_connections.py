@@ -2,6 +2,7 @@
 
 urllib would close each after one request, and cannot send a request without waiting for its response. A connection is kept once its
 response has been read to the end. No request is repeated here, because the caller must know that a transaction may have arrived.
+A request with a token follows no redirection, and takes no proxy to this machine.
 """
 
 from __future__ import annotations
@@ -23,10 +24,12 @@ from string import punctuation
 from typing import Self
 from urllib.parse import quote, unquote, urljoin, urlsplit
 
+from ._ledger_tokens import is_loopback
+
 _KEPT_MAX = 8  # for each server
 _RECEIVE_MAX = 64 << 10
 _REDIRECTIONS_MAX = 10
-_REDIRECTS = (301, 302, 303, 307, 308)
+REDIRECTS = (301, 302, 303, 307, 308)
 _USER_AGENT = "dsdn-python"  # some firewalls refuse that of urllib
 _URL = re.compile(r"(https?://[^/?#\s]+)(/[!-~]*)", re.IGNORECASE)
 _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)  # these need no descriptor of their own
@@ -118,7 +121,7 @@ def _is_idle(connection: http.client.HTTPConnection) -> bool:
 class _Route:
     """The way to one server, and the connections that are kept for it."""
 
-    def __init__(self, origin: str) -> None:
+    def __init__(self, origin: str, is_direct: bool) -> None:
         scheme, host = origin.split("://")
         self.is_secure = scheme.lower() == "https"
         self.host = host if host.isascii() else host.encode("idna").decode()  # the one that is dialled
@@ -128,7 +131,7 @@ class _Route:
         weakref.finalize(self, _close_all, self.kept)
         self.headers = {"Host": self.host, "User-Agent": _USER_AGENT}
         named = urllib.request.getproxies().get(scheme.lower())
-        if named and not urllib.request.proxy_bypass(self.host):
+        if named and not is_direct and not urllib.request.proxy_bypass(self.host):
             proxy = urlsplit(named if "://" in named else f"//{named}")
             secret = base64.b64encode(f"{unquote(proxy.username or '')}:{unquote(proxy.password or '')}".encode()).decode()
             credentials = {"Proxy-Authorization": f"Basic {secret}"} if proxy.username else {}
@@ -164,7 +167,8 @@ class Exchange:
 class Connections:
     """Several threads may use it, but not two processes. Each timeout is for one step, such as a read."""
 
-    def __init__(self) -> None:
+    def __init__(self, token: str | None = None) -> None:
+        self._token = token
         self._routes: dict[str, _Route] = {}
 
     @functools.cached_property
@@ -185,8 +189,11 @@ class Connections:
         """A POST if it has a body, and otherwise a GET."""
         if not (parts := _URL.fullmatch(url)):
             raise http.client.InvalidURL(f"{url!r} is no URL of HTTP")
-        route = self._routes.get(parts[1]) or self._routes.setdefault(parts[1], _Route(parts[1]))
+        route = self._routes.get(parts[1]) or self._routes.setdefault(
+            parts[1], _Route(parts[1], bool(self._token) and is_loopback(parts[1]))
+        )
         headers = route.headers | ({"Dsdn-Nonce-Proof": nonce_proof} if nonce_proof else {})
+        headers |= {"Authorization": f"Bearer {self._token}"} if self._token else {}
         headers |= {"Content-Type": "application/octet-stream"} if body else {}
         connection = route.take_kept() or self._new_connection(route, timeout_s)
         try:
@@ -199,10 +206,10 @@ class Connections:
         return Exchange(connection, route.kept)
 
     def get(self, url: str, timeout_s: float, nonce_proof: str | None = None) -> Response:
-        """Gives the response, whatever its status. It follows redirections, but does not pass the proof on."""
+        """Gives the response, whatever its status. Without a token it follows redirections, but does not pass the proof on."""
         for _ in range(_REDIRECTIONS_MAX):
             response = self.request(url, None, timeout_s, nonce_proof).response()
-            if response.status not in _REDIRECTS or "location" not in response.headers:
+            if self._token or response.status not in REDIRECTS or "location" not in response.headers:
                 return response
             response.close()
             nonce_proof = None

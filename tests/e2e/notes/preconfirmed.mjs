@@ -96,7 +96,7 @@ async function kept() {
   const copy = JSON.parse(JSON.stringify(sent.preconfirmation));
   const answers = Promise.all([ledger.confirm(copy), other.confirm(copy), ledger.submit(sent.transaction)]);
   console.log('promised');
-  for (const answer of await answers) assert.deepEqual(answer, {id: sent.id, sequence: sent.sequence, state: 'included'});
+  for (const answer of await answers) assert.deepEqual(answer, {id: sent.id, sequence: sent.sequence, state: 'included', changes: sent.changes});
   await assert.rejects(other.confirm(rejected.preconfirmation), {code: 'NO_NOTE', event: 1, outcome: 'rejected', state: 'included'});
   for (const answer of await Promise.all([patient, submitted, ledger.submit(stored, early)])) assert.equal(answer.state, 'included');
   assert.equal((await ledger.row('note', note)).count, '1111');
