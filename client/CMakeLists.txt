@@ -53,10 +53,10 @@ target_link_libraries(dsdn_deploy PUBLIC dsdn_catalog dsdn_client dsdn_folders d
 set(examples ${PROJECT_SOURCE_DIR}/examples)
 file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/* ${examples}/classifier/*
      ${examples}/data-pipeline/* ${examples}/storage-only/* ${examples}/service/* ${examples}/ledger/*)
-list(FILTER template_files INCLUDE REGEX "(\\.(c|h|def|go|mod|py|html|csv|md|txt|yaml)|/input)$")
+list(FILTER template_files INCLUDE REGEX "(\\.(c|h|def|go|mod|py|html|mjs|csv|md|txt|yaml)|/input)$")
 file(GLOB rust_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/ledger-rust/*.toml ${examples}/ledger-rust/*/*.toml
      ${examples}/ledger-rust/dsdn-ledger/src/*.rs) # dsdn-ledger is a link to the crate, of which each project gets a copy
-foreach(name README.md index.html src/lib.rs stories/resale/story.txt)
+foreach(name README.md index.html server.mjs ledger.mjs src/lib.rs stories/resale/story.txt)
   list(APPEND rust_files ledger-rust/${name})
 endforeach()
 list(APPEND template_files ${rust_files} render/README.md render/make-image.sh render/scene/main.pov)

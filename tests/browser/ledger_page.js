@@ -1,15 +1,18 @@
-// Uses the web client of the template ledger-rust in Chromium, and then checks its ledger in a capsule and in the verifier's page.
-// The current directory has index.html, the sequencer's `data`, and the tokens of its dsdn-devnet.
+// Uses the web client of the template ledger-rust in Chromium, and asks its back end for more than a holder may see.  With DIST, it then
+// checks the ledger in a capsule and in the verifier's page.  The current directory has the project, the sequencer's `data`, and the tokens of its dsdn-devnet.
 //
-//     node ledger_page.js DIST DEVNET_URL
+//     node ledger_page.js PAGE_URL DEVNET_URL [DIST]
 'use strict';
 const assert = require('node:assert/strict');
 const {readFileSync} = require('node:fs');
+const http = require('node:http');
 const path = require('node:path');
 const {execFileSync} = require('node:child_process');
+const {once} = require('node:events');
 const puppeteer = require('puppeteer-core');
 
 const patience = 1000 * (process.env.DSDN_PATIENCE ?? 120);
+const [site, devnetUrl, verifierFolder] = process.argv.slice(2);
 const open = (page, ...parts) => page.goto(`file://${path.resolve(...parts)}`);
 const replay = (...args) => execFileSync('dsdn-replay', args, {encoding: 'utf8'});
 
@@ -21,11 +24,11 @@ async function shows(page, selector, text) {
 async function devnet(method, parameter) {
   const headers = {'Authorization': `Bearer ${readFileSync('token.admin', 'utf8').trim()}`, 'Content-Type': 'application/json'};
   const body = JSON.stringify({jsonrpc: '2.0', id: 1, method: `devnet.${method}`, params: [parameter]});
-  assert.equal((await (await fetch(process.argv[3], {method: 'POST', headers, body})).json()).error, undefined);
+  assert.equal((await (await fetch(devnetUrl, {method: 'POST', headers, body})).json()).error, undefined);
 }
 
 async function client(page) {
-  await open(page, 'index.html');
+  await page.goto(site);
   await shows(page, 'output', 'Connected.');
   await page.type('[name=seat]', '12');
   await devnet('Fault', {kind: 'status', method: 'blob.Submit', value: 503});
@@ -36,7 +39,7 @@ async function client(page) {
   await shows(page, 'ul', 'Seat 12 (✓ on Celestia)');
   await shows(page, 'output', 'Seat 12: on Celestia.');
 
-  await open(page, 'index.html'); // the key stays
+  await page.goto(site); // the key stays
   await shows(page, 'ul', 'Seat 12');
   await page.type('[name=seat]', '12');
   await page.type('[name=to]', 'ab'.repeat(32));
@@ -45,6 +48,27 @@ async function client(page) {
   await shows(page, 'output', 'Seat 12: on Celestia.');
   await page.click('[value=TicketGiven]');
   await shows(page, 'output', 'NOT_AUTHORISED');
+}
+
+async function backEnd() {
+  const {Key, sign} = await import(path.resolve('ledger.mjs')), [ann, ben] = [await Key.generate(), await Key.generate()];
+  async function ask(key, route, {body, time = Date.now(), signer = key, signedRoute = route} = {}) {
+    const method = body ? 'POST' : 'GET', signature = await signer.sign(Buffer.from(`request ${method} ${site}${signedRoute} at ${time}`));
+    const headers = {Authorization: `Holder ${key.publicKey} ${time} ${signature.toHex()}`};
+    const response = await fetch(site + route, {method, headers, body: JSON.stringify(body)});
+    return response.ok ? response.json() : response.status;
+  }
+  const {schema, ...terms} = await ask(ann, '/terms');
+  const body = {bytes: (await sign(schema, ann, {type: 'TicketIssued', payload: {seat: 13, valid_s: 86400}}, terms)).bytes.toHex()};
+  assert.deepEqual([await ask(ben, '/submit', {body}), await ask(ann, '/submit', {body})], [403, {state: 'included'}]);
+  assert.deepEqual([await ask(ann, '/tickets'), await ask(ben, '/tickets')], [[{seat: 13, isExpired: false, isSettled: true}], []]);
+
+  for (const wrong of [{signer: ben}, {time: Date.now() - 600000}, {signedRoute: '/terms'}]) assert.equal(await ask(ann, '/tickets', wrong), 401);
+  for (const route of ['/terms', '/tickets', '/changes']) assert.equal((await fetch(site + route)).status, 401, route);
+  for (const route of ['/rows/ticket', '/schema', `/tickets?prefix=${ann.publicKey}`, '/api.token', '/server.mjs']) assert.equal(await ask(ben, route), 404, route);
+  for (const [bytes, status] of [[body.bytes.slice(0, -2), 400], [body.bytes.repeat(99), 413]]) assert.equal(await ask(ann, '/submit', {body: {bytes}}), status);
+  const [response] = await once(http.get(site, {headers: {Host: 'other.example'}}), 'response');
+  assert.equal(response.resume().statusCode, 421);
 }
 
 async function verification(page, dist) {
@@ -73,7 +97,8 @@ async function verification(page, dist) {
     const [page] = await browser.pages();
     page.setDefaultTimeout(patience);
     await client(page);
-    await verification(page, process.argv[2]);
+    await backEnd();
+    if (verifierFolder) await verification(page, verifierFolder);
   } finally {
     await browser.close();
   }

@@ -21,11 +21,14 @@ ends 0 dsdn init --template ledger-rust tickets
 succeeds rust_module rules.wasm <tickets/src/lib.rs
 # The last commands of the project's README, on other ports and with faster blocks
 devnet=$(free_port) port=$(free_port)
+PORT=$(free_port)
+export PORT
+cp tickets/{index.html,server.mjs,ledger.mjs} .
 adapt() { sed -e "s/:26658/:$devnet/; s/:26659/:$port/; s/every=3000/every=200/" "$@"; }
 eval "$(adapt -n -e '/^dsdn-devnet/,/^```/{/^```/!p}' tickets/README.md)" >out 2>&1
 mapfile -t pids < <(jobs -p)
 gives_preconfirmations() { fetch "http://127.0.0.1:$port/ledger" >page && file_has '"no_preconfirmations":null' page; }
 await gives_preconfirmations || fail "the README's sequencer gives no preconfirmations: $(cat out page sequencer.log)"
-adapt tickets/index.html >index.html
-node "$tests_folder/browser/ledger_page.js" usr/share/dsdn/verifier "http://127.0.0.1:$devnet" || fail "the pages in Chromium"
+until_says open server.log
+node "$tests_folder/browser/ledger_page.js" "http://127.0.0.1:$PORT" "http://127.0.0.1:$devnet" usr/share/dsdn/verifier || fail "the pages in Chromium"
 exit $failed

@@ -1,0 +1,1 @@
+../../sdks/node/ledger.js
