@@ -86,8 +86,13 @@ void dsdn_submit_saw(struct dsdn_submit *s, const struct dsdn_da_height *height)
 
 /* ---- the shell ---- */
 
+struct dsdn_genesis;
+
 struct dsdn_submitter_options {
     struct dsdn_da_post_options post;
+    /* Of the log whose batches are posted; it outlives the submitter.  A private ledger's are sealed here, so that
+     * none leaves in plain.  NULL: no batches are posted. */
+    const struct dsdn_genesis *genesis;
     uint32_t window; /* after so many heights without the blobs they may be posted again, and can then land
                         twice; 0: DSDN_SUBMIT_WINDOW, when they cannot */
     /* After an unknown outcome, blobs are posted again after DSDN_SUBMIT_WINDOW_SHORT heights if repost.h allows that,
@@ -115,7 +120,7 @@ void dsdn_submitter_free(struct dsdn_submitter *submitter);
 bool dsdn_submitter_free_to_post(const struct dsdn_submitter *submitter);
 
 /* dsdn_submitter_post begins to post blobs, in this order, all in one transaction; they are copied.
- * USAGE when one is open, for no blobs, too many, too large, or two alike; NO_MEMORY. */
+ * USAGE when one is open, for no blobs, too many, too large, or two alike; NO_MEMORY; the errors of dsdn_batch_seal. */
 int dsdn_submitter_post(struct dsdn_submitter *submitter, const struct dsdn_view *blobs, uint32_t blob_cnt,
                         struct dsdn_error *error);
 

@@ -1,6 +1,7 @@
 #include "adapters/submit.h"
 
 #include "adapters/repost.h"
+#include "log/reading_key.h"
 #include "log/timing/block_time.h"
 #include "net/backoff.h"
 #include "net/clock.h"
@@ -93,15 +94,28 @@ static uint32_t fee_of(const struct dsdn_submitter *s, const struct dsdn_view *b
     return utia < UINT32_MAX ? (uint32_t)utia : 0;
 }
 
-int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt,
+static bool is_sealed_here(const struct dsdn_submitter *s, struct dsdn_view blob)
+{
+    return s->options.genesis && s->options.genesis->is_private && dsdn_blob_is_batch(blob);
+}
+
+int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *plain, uint32_t blob_cnt,
                         struct dsdn_error *error)
 {
     uint8_t commitments[DSDN_SUBMIT_BLOBS_MAX][32];
+    struct dsdn_buffer sealed[DSDN_SUBMIT_BLOBS_MAX] = {};
+    struct dsdn_view blobs[DSDN_SUBMIT_BLOBS_MAX];
     if (is_open(s)) return dsdn_fail(error, DSDN_E_USAGE, "a submission is already in progress");
-    int rc = check_sizes(blobs, blob_cnt, error);
+    int rc = check_sizes(plain, blob_cnt, error);
+    for (uint32_t i = 0; !rc && i < blob_cnt; i++) {
+        if (is_sealed_here(s, plain[i])) rc = dsdn_batch_seal(s->options.genesis, plain[i], &sealed[i], error);
+        blobs[i] = sealed[i].len ? (struct dsdn_view){sealed[i].bytes, sealed[i].len} : plain[i];
+    }
+    if (!rc) rc = check_sizes(blobs, blob_cnt, error);
     if (!rc) rc = s->post->ops->prepare(s->post, blobs, blob_cnt, commitments, error);
     if (!rc) rc = dsdn_submit_begin(&s->state, (const uint8_t(*)[32])commitments, blob_cnt, error);
     if (!rc) s->state.fee = fee_of(s, blobs, blob_cnt);
+    for (uint32_t i = 0; i < DSDN_SUBMIT_BLOBS_MAX; i++) dsdn_buffer_free(&sealed[i]);
     return rc;
 }
 
@@ -276,7 +290,8 @@ static void count_spent(struct dsdn_submitter *s, const struct dsdn_da_height *h
 {
     uint64_t lens[DSDN_SUBMIT_BLOBS_MAX];
     for (uint32_t i = 0; i < s->state.blob_cnt; i++) {
-        lens[i] = h->blobs[s->state.indices[i]].len;
+        const struct dsdn_da_blob *blob = &h->blobs[s->state.indices[i]];
+        lens[i] = blob->len + (is_sealed_here(s, (struct dsdn_view){blob->bytes, blob->len}) ? DSDN_SEALED_OVERHEAD : 0);
         s->spent.bytes += lens[i];
     }
     struct dsdn_da_cost cost = s->post->ops->cost(s->post, lens, s->state.blob_cnt);

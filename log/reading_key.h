@@ -23,6 +23,7 @@
 
 enum {
     DSDN_READING_DAYS = 36525,      /* of a master key */
+    DSDN_HOST_KEY_DAYS = 400,       /* by which the last day of a host's key may lie ahead */
     DSDN_READING_KEY_TEXT = 128,    /* room for a key's text */
     DSDN_READING_DATE = 11,         /* room for 2027-01-02 */
     DSDN_SEALED_OVERHEAD = 80,      /* by which a sealed batch is longer */

@@ -156,7 +156,7 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     if (rc) return rc;
     if (!s->network.chain_id && !s->run.host.quiet)
         (void)fprintf(stderr, "dsdn-coordinator: the node is on chain %s\n", created.chain_id);
-    if (catalogue_loaded(0) && !s->run.host.quiet)
+    if (s->network.is_public && !s->run.host.quiet)
         (void)fputs("dsdn-coordinator: every event of this ledger will be public for ever, and so will every row; "
                     "nobody can delete them. Keep personal data and secrets out of them\n", stderr);
     dsdn_hex_encode(created.hash, 32, hash);

@@ -214,6 +214,9 @@ static const struct cli_option options[] = {
     /* what runs keep, and where the primary is */
     {"genesis", 0, CLI_TEXT, "FILE", AT(run.host.genesis), 0, 0, SERVE | RUN | SAMPLE | FAULTS, "DSDN_GENESIS", "FILE",
      "the network's genesis file (serve: genesis.json in --data, created if missing)", NULL},
+    {"reading-key", 0, CLI_TEXT, "FILE", AT(run.host.reading_key), 0, 0, SERVE | RUN, NULL, "FILE",
+     "a private ledger's reading key, which may last at most 400 more days\n"
+     "It is read at the start. See docs/guide/private-ledger.md.", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(run.key), 0, 0, SERVE | RUN | INIT | CEREMONY, "COORDINATOR_KEY", "FILE",
      "the sequencer's secret key: 64 hex digits, readable only by its owner (serve: key in --data, created if missing)",
      NULL},
@@ -358,6 +361,11 @@ static const struct cli_option options[] = {
     /* a network to try */
     {"network", 0, CLI_READ, "NAME", 0, 0, 0, INIT, NULL, NULL, "name of the network, at most 16 bytes",
      read_network},
+    {"private", 0, CLI_FLAG, NULL, AT(network.is_private), 0, 0, INIT, NULL, NULL,
+     "encrypt a ledger's rules and batches on Celestia; a ledger needs this or --public\n"
+     "It writes reading.key, host-reading.key and api.token beside --key. See docs/guide/private-ledger.md.", NULL},
+    {"public", 0, CLI_FLAG, NULL, AT(network.is_public), 0, 0, INIT, NULL, NULL,
+     "publish a ledger's rules and events, for anybody to read, for ever", NULL},
     {"config", 0, CLI_TEXT, "FILE", AT(description), 0, 0, INIT, NULL, "FILE",
      "a YAML file with the network's name, validators, parameters, bootstrap nodes and regions\n"
      "See docs/reference/profiles.md.", NULL},
@@ -640,6 +648,7 @@ static const struct cli_scope scopes[] = {
     {SAMPLE, "--da --token-file", "--shape", NULL},
     {SAMPLE, "--genesis --per-bundle", NULL, "--shape"},
     {INIT, "--protocol --no-recovery", NULL, "--catalogue"},
+    {INIT, "--private --public", "--catalogue", NULL},
     {INIT, "--stake", "--committee", NULL},
     {INIT, "--key", NULL, "--committee"},
     {GENESIS, "--key --name --stake --balance", "sign", NULL},

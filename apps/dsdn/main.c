@@ -158,7 +158,7 @@ static const struct cli_summary overview[] = {
     {"node, stake, rewards, claim", "Register or retire a node; stake on it; show and claim rewards"},
     {"network, peers, watch, certify", "Show the network's health, peers or new batches; check a node"},
     {"committee, accuse, snapshot", "Show the committee; accuse a member; list the checkpoints"},
-    {"put, list, key", "Upload and print hashes; list only files; make a key file"},
+    {"put, list, key, reading-key", "Upload for hashes; list files; make a key; derive a ledger's key"},
     {NULL, NULL}};
 
 int main(int argc, char **argv)

@@ -90,6 +90,14 @@ groups:
         expr: dsdn_ledger_rule_failed == 1
         labels: {severity: ticket}
         annotations: {summary: "a deadline or migration has failed on {{ $labels.instance }}", runbook: "guide/run-a-ledger.md#alerts-about-the-rules"}
+      - alert: DsdnReadingKeyEnds
+        expr: dsdn_ledger_reading_key_seconds <= 60 * 86400
+        labels: {severity: ticket}
+        annotations: {summary: "the reading key of {{ $labels.instance }} ends within 60 days", runbook: "guide/private-ledger.md#renew-the-hosts-key"}
+      - alert: DsdnReadingKeyEnded
+        expr: dsdn_unready{reason="READING_KEY"} == 1
+        labels: {severity: page}
+        annotations: {summary: "the reading key of {{ $labels.instance }} has run out", runbook: "guide/private-ledger.md#renew-the-hosts-key"}
       - alert: DsdnPreconfirmationsPaused
         expr: max by (instance) (dsdn_ledger_preconfirmations_paused{reason!="NOT_SEQUENCER"}) == 1
         for: 5m

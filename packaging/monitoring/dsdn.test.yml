@@ -65,6 +65,8 @@ tests:
       - {series: 'dsdn_ledger_preconfirmations_oldest_seconds{instance="sound ledger"}', values: "12x120"}
       - {series: 'dsdn_ledger_preconfirmations_lapsed_total{instance="ledger"}', values: "0+1x120"}
       - {series: 'dsdn_ledger_rule_failed{instance="ledger"}', values: "1x120"}
+      - {series: 'dsdn_ledger_reading_key_seconds{instance="ledger"}', values: "5.1e6x120"}
+      - {series: 'dsdn_ledger_reading_key_seconds{instance="sound ledger"}', values: "5.3e6x120"}
       - {series: 'dsdn_host_can{instance="host", ability="serve_history"}', values: "0x120"}
       - {series: 'dsdn_history_heights{instance="host"}', values: "90000+20x120"}
       - {series: 'dsdn_history_heights_held{instance="host"}', values: "0+20x120"}
@@ -120,6 +122,7 @@ tests:
           - {labels: '{alertname="DsdnPreconfirmationsOld", instance="ledger"}', value: 1}
           - {labels: '{alertname="DsdnPreconfirmationsLapsed", instance="ledger"}', value: 1}
           - {labels: '{alertname="DsdnLedgerRuleFailed", instance="ledger"}', value: 1}
+          - {labels: '{alertname="DsdnReadingKeyEnds", instance="ledger"}', value: 1}
           - {labels: '{alertname="DsdnHistoryIncomplete", instance="host"}', value: 1}
           - {labels: '{alertname="DsdnDiskFillsUp", instance="fills"}', value: 1}
           - {labels: '{alertname="DsdnChunksLost", instance="bits"}', value: 1}

@@ -8,6 +8,7 @@
 #include "roles/dsdn.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/first_operators.h"
+#include "services/coordinator/genesis_private.h"
 #include "services/coordinator/resilience.h"
 #include "services/coordinator/roster.h"
 #include "sinks/safety/safety.h"
@@ -373,6 +374,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     int rc = dsdn_catalogue_version(&dsdn_catalogue, o->protocol, error);
     if (!rc) rc = genesis_check_protocol(o->protocol, error);
+    if (!rc) rc = genesis_check_privacy(o, error);
     if (!rc && o->profile) rc = profile_find(o->profile, &profile, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &d->roster, error);
     if (!rc && recovers && profile_is_public(profile) && quorum_size(o, &d->roster.members) < RESILIENCE_MEMBERS_MIN)
@@ -390,7 +392,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!rc && recovers) rc = resilience_guard(&genesis, profile, o->parameters.chosen[DSDN_PARAMETER_stake_min_validator], error);
     if (!rc && recovers) rc = first_operators_list(&genesis, &o->operators, error);
     if (!rc && recovers && !o->no_recovery) rc = resilience_check(&genesis.event, profile, error);
-    if (!rc) rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
+    if (!rc) rc = o->is_private ? genesis_save_private(o, &genesis, error) : genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
     if (!rc && recovers) resilience_warn(&genesis.event, o);
     if (!rc && catalogue_loaded(0) && genesis.event.chain_profile != DSDN_PROFILE_DEVNET)
         notify(o, true, "warning: back up %s; if it is lost before you have announced a --standby, the ledger ends", o->key);

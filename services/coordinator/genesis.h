@@ -30,6 +30,7 @@ struct genesis_options {
     const char *profile; /* its name; NULL: none */
     bool draft;          /* write the draft of a genesis ceremony (entries.h) */
     bool faucet;         /* one of the accounts was given as a faucet */
+    bool is_private, is_public; /* a ledger needs exactly one (genesis_private.h) */
     bool no_recovery;    /* neither add nor require a quorum set, several founders and rotation (resilience.h) */
 
     /* The network starts at the newest block of this Celestia node. */

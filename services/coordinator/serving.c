@@ -75,6 +75,7 @@ static int create_network(const struct serving *s, struct genesis_options networ
     if (!o->ns) return dsdn_fail(error, DSDN_E_USAGE, "give --genesis, or a namespace for a new network: --da celestia:URL?namespace=HEX");
     network.network = o->api->mock ? "mock" : "dsdn";
     if (o->api->mock) network.chain_id = GENESIS_DEVNET_CHAIN;
+    network.is_public = o->api->mock; /* nothing leaves the process; any other ledger needs `init`, and its choice */
     network.output = s->genesis;
     network.key = o->key;
     network.da = o->host.da;

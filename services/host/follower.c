@@ -3,6 +3,7 @@
 #include "adapters/avail.h"
 #include "adapters/p2p/heights.h"
 #include "log/private_dir.h"
+#include "log/reading_key.h"
 #include "net/clock.h"
 #include "roles/tables.h"
 #include "services/host/companion.h"
@@ -187,10 +188,12 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     f->join.header = options->header;
     f->join.p2p = options->p2p;
     f->join.start = options->start;
-    int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
+    int rc = options->reading_key ? dsdn_reading_key_use_file(options->reading_key, error) : DSDN_OK;
+    if (!rc) rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
+    if (!rc) rc = dsdn_reading_key_check(&f->genesis, error);
     if (!rc) rc = catalogue_check(&f->genesis, error);
     bool is_ledger = rc ? rc == DSDN_E_CATALOGUE || rc == DSDN_E_UPGRADE_REQUIRED : catalogue_of_genesis(&f->genesis)->rules != NULL;
-    if (is_ledger && !options->any_catalogue)
+    if ((is_ledger || f->genesis.is_private) && !options->any_catalogue)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "this genesis is of a ledger with its own catalogue, not of a storage network; submit to it "
                                                   "with `dsdn send`, and read it with `dsdn-replay`. Native rules need --catalogue FILE.so");
     if (rc) return rc;
@@ -222,6 +225,7 @@ void follower_close(struct follower *f)
     join_close(&f->join);
     fallback_close(&f->fallback);
     height_cache_close(f->cache);
+    dsdn_buffer_free(&f->opened);
     dsdn_router_close(&f->router);
     p2p_close_keeper(f->keeper);
     if (f->follow) (void)dsdn_follow_sync(f->follow, NULL);
@@ -287,6 +291,17 @@ static void judge(struct follower *f)
         dsdn_fail(&f->why, DSDN_E_AGAIN, "no response from %s", f->da->name);
 }
 
+/* Every height of the primary comes through here, so all else sees a private ledger's batches in plain. */
+static int read_primary(struct follower *f, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
+                        struct dsdn_error *error)
+{
+    int rc = dsdn_da_next(f->da, wait_ms, height, answer, error);
+    if (rc) return rc;
+    rc = dsdn_height_open(&f->genesis, height, &f->opened, height, error);
+    if (rc == DSDN_E_INCOMPLETE) f->beyond_key = height->height;
+    return rc;
+}
+
 /* The reader fetches ahead, so once it is at work it goes on until the follower wants another height than its next. */
 static int next_height(struct follower *f, uint64_t want, uint32_t wait_ms, struct dsdn_da_height *height,
                        enum dsdn_da_answer *answer, struct dsdn_error *error)
@@ -294,12 +309,13 @@ static int next_height(struct follower *f, uint64_t want, uint32_t wait_ms, stru
     bool elsewhere = want != dsdn_da_wanted(f->da);
     if ((elsewhere || !f->reading) && height_cache_get(f->cache, want, height)) {
         f->reading = false;
+        height->is_opened = f->genesis.is_private;
         (void)dsdn_router_watch_responses(&f->router, false);
         return DSDN_OK;
     }
     f->reading = true;
     int rc = elsewhere ? dsdn_da_seek(f->da, want, NULL, error) : DSDN_OK;
-    return rc ? rc : dsdn_da_next(f->da, wait_ms, height, answer, error);
+    return rc ? rc : read_primary(f, wait_ms, height, answer, error);
 }
 
 /* After a sync a restart begins at the cursor of the newest settled batch. */
@@ -347,7 +363,7 @@ static void read_ahead(struct follower *f, struct reading *later)
     for (int i = 0; i < HEIGHTS_AHEAD && !later->rc; i++) {
         later->height = dsdn_follow_want_ahead(f->follow);
         if (later->height == dsdn_follow_want(f->follow) || later->height != dsdn_da_wanted(f->da)) return;
-        later->rc = dsdn_da_next(f->da, 0, &height, &later->answer, &later->why);
+        later->rc = read_primary(f, 0, &height, &later->answer, &later->why);
         if (!later->rc && !dsdn_follow_ahead(f->follow, &height)) return;
     }
 }
@@ -369,6 +385,10 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
     struct reading r = {.answer = DSDN_DA_FUTURE, .why = DSDN_ERROR_INIT}, later = r;
     int rc = DSDN_OK;
     if (!wait_ms) wait_ms = 1; /* without waiting at all the reader sends and hears nothing */
+    if (f->is_past_key) {
+        clock_sleep(wait_ms); /* the owner's loop waits only here while it is behind */
+        return DSDN_OK;
+    }
     if (f->reading) read_ahead(f, &later);
     for (int i = 0; i < HEIGHTS_A_TURN && !rc; i++, wait_ms = 0) {
         uint64_t want = dsdn_follow_want(f->follow);
@@ -379,6 +399,11 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         else if (!waiting)
             r.rc = next_height(f, want, wait_ms, &height, &r.answer, &r.why);
         if ((rc = r.rc)) {
+            if (f->beyond_key && want == f->beyond_key) {
+                f->is_past_key = true;
+                f->why = r.why;
+                break;
+            }
             bool failed = r.answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
             if (failed && !asks_for_help(f, &r) && !may_pass(rc)) {
                 if (error) *error = r.why;

@@ -26,6 +26,7 @@ struct p2p;
 struct follower_options {
     const char *dir;        /* made when it is not there; its parent must be */
     const char *genesis;    /* file */
+    const char *reading_key; /* file, for a private ledger; NULL: the key in use (log/reading_key.h) */
     const char *url;        /* of the node of the primary; without a namespace: that is the genesis' */
     struct p2p *p2p;        /* the peer network, which must outlive the follower; NULL: none.  Without a url, the log comes from it */
     const char *token_file; /* NULL: from the environment's DA_AUTH_TOKEN */
@@ -85,7 +86,10 @@ struct follower {
     struct dsdn_follow_report report; /* of opening the log */
     bool unsynced;
     bool lent; /* a job is using the log, so it is not read for peers */
-    struct height_cache *cache;
+    struct height_cache *cache; /* a private ledger's heights are kept opened */
+    struct dsdn_buffer opened;  /* the batches of the height that was read last */
+    uint64_t beyond_key;        /* a height that the reading key could not open; 0: none */
+    bool is_past_key;           /* that one is the next, so nothing more is read; `why` says so */
     bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */
     uint64_t synced_at;   /* the wanted height at the last sync */
     uint64_t pruned_at;   /* the wanted height when the cache was pruned last */

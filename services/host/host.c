@@ -110,6 +110,7 @@ struct follower_options host_follower_options(struct host *h)
     const struct host_options *o = h->options;
     struct follower_options follower = {.dir = o->data,
                                         .genesis = o->genesis,
+                                        .reading_key = o->reading_key,
                                         .url = o->da,
                                         .p2p = h->p2p,
                                         .token_file = o->token_file,

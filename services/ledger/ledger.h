@@ -14,6 +14,7 @@
 #include "services/ledger/ledger_pool.h"
 #include "services/ledger/ledger_preconfirm.h"
 #include "services/ledger/ledger_proofs.h"
+#include "services/ledger/ledger_reading_key.h"
 #include "services/ledger/ledger_recall.h"
 #include "services/ledger/ledger_rescue.h"
 #include "services/ledger/ledger_stamp.h"
@@ -35,6 +36,7 @@ struct ledger {
     struct ledger_alerts alerts;
     struct ledger_doors doors;
     struct ledger_keys keys;
+    struct ledger_reading_key reading_key;
     struct ledger_standby standby;
     struct ledger_recall recall;
     struct ledger_takeover takeover;

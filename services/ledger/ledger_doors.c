@@ -10,7 +10,7 @@ enum { CHECK_MS = 1000 };
 
 bool ledger_is_private(const struct ledger *l)
 {
-    return l->seq.genesis.event.version_patch & 4;
+    return l->seq.genesis.is_private;
 }
 
 /* ---- the file ---- */

@@ -30,7 +30,7 @@ static bool has_its_turn(const struct ledger *l)
 }
 
 /* Whoever names an outdated module may think that it is in force. */
-int ledger_keys_check_module(const struct ledger *l, struct dsdn_error *error)
+static int check_module(const struct ledger *l, struct dsdn_error *error)
 {
     struct dsdn_rules_record newer = {.number = DSDN_RULES_NUMBER(l->seq.catalogue->version)};
     const bool has_newer = dsdn_rules_next(host_state(&l->seq.host), &newer);
@@ -42,9 +42,15 @@ int ledger_keys_check_module(const struct ledger *l, struct dsdn_error *error)
     return dsdn_catalogue_version(l->seq.catalogue, DSDN_RULES(newer.number), error);
 }
 
+int ledger_keys_check_module(const struct ledger *l, struct dsdn_error *error)
+{
+    const int rc = check_module(l, error);
+    return rc ? rc : ledger_reading_key_check(l, error);
+}
+
 bool ledger_keys_may_sign(const void *self)
 {
-    return has_its_turn(self) && !ledger_keys_check_module(self, NULL);
+    return has_its_turn(self) && !check_module(self, NULL) && ledger_reading_key_signs(self);
 }
 
 /* ---- announcing ---- */
@@ -185,7 +191,8 @@ int ledger_keys_turn(struct ledger *l, struct dsdn_error *error)
     const struct dsdn_sys_row_head *head = head_of(l);
     const enum ledger_role role = role_in(l, head);
     if (!l->seq.host.has_state) return DSDN_OK;
-    int rc = has_its_turn(l) ? ledger_keys_check_module(l, error) : DSDN_OK;
+    ledger_reading_key_turn(l);
+    int rc = has_its_turn(l) ? check_module(l, error) : DSDN_OK;
     if (rc || (role == k->role && dsdn_equal32(k->standby, head->next_authority))) return rc;
     rc = check_role(l, role, error);
     if (rc) return rc;

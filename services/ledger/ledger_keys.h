@@ -30,7 +30,7 @@ void ledger_keys_saw(struct ledger *l, const struct dsdn_da_height *height);
  * options ask. */
 int ledger_keys_turn(struct ledger *l, struct dsdn_error *error);
 
-/* Fails if this process lacks the module that signing needs. */
+/* Fails if this process lacks the module or the reading key that a takeover needs. */
 int ledger_keys_check_module(const struct ledger *l, struct dsdn_error *error);
 bool ledger_keys_may_sign(const void *self);
 /* The key for a SequencerChanged in the batch after this state; NULL: none is due. */

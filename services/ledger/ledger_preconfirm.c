@@ -31,6 +31,7 @@ static const char *judge(const struct ledger *l, uint64_t *copied)
     const bool has_standby = !dsdn_zero32(dsdn_head(s)->next_authority);
     *copied = UINT64_MAX;
     if (has_certifiers(s)) return "QUORUM";
+    if (l->keys.role == LEDGER_SEQUENCER && ledger_reading_key_check(l, NULL)) return "READING_KEY";
     if (!ledger_keys_may_sign(l)) return "NOT_SEQUENCER";
     if (!dsdn_equal32(dsdn_head(s)->authority, l->seq.key.public_key)) return "KEYS_CHANGING";
     if (!has_standby && !l->seq.options->preconfirm_alone) return "NO_STANDBY";

@@ -1,5 +1,6 @@
 #include "services/ledger/ledger_rescue.h"
 
+#include "log/reading_key.h"
 #include "log/text/plural.h"
 #include "services/ledger/ledger.h"
 #include "sinks/publish/batch_journal.h"
@@ -103,10 +104,10 @@ static int gather(struct ledger *l, struct dsdn_journal_batch next, struct rescu
     do {
         struct dsdn_buffer *joined = &s->joined[s->batch_cnt];
         const int rc = dsdn_journal_batch_join(&next, joined, error);
-        bytes += joined->len;
+        bytes += joined->len + DSDN_SEALED_OVERHEAD;
         if (rc || bytes > DSDN_SUBMIT_BYTES_MAX) return rc;
         if (dsdn_batch_decode(joined->bytes, joined->len, &batch, nullptr) ||
-            dsdn_genuine_batch(&batch, nullptr))
+            dsdn_genuine_batch(&batch, nullptr) || !ledger_reading_key_seals(l, batch.header.time_ms))
             break;
         s->blobs[++s->batch_cnt] = (struct dsdn_view){batch.bytes, batch.len};
     } while (s->batch_cnt < DSDN_PUBLISHER_FLIGHT &&

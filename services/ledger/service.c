@@ -40,6 +40,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = ledger_changes_open(l, error);
     if (!rc) rc = joining_routes_open(&l->seq, error);
     if (!rc) rc = sequencer_open_log(&l->seq, nullptr, error);
+    if (!rc) rc = ledger_reading_key_open(l, error);
     if (!rc) rc = ledger_attach(l, error);
     if (!rc) rc = open_publishing(l, error);
     if (!rc) rc = ledger_standby_open(l, error);
@@ -93,6 +94,7 @@ static void on_health(void *self, struct health *health, bool reading)
     struct ledger *l = self;
     l->unread = reading ? nullptr : health->code;
     sequencer_health(&l->seq, health, reading);
+    ledger_reading_key_health(l, health);
 }
 
 static const struct service service = {SEQUENCER_SERVICE,
@@ -151,6 +153,7 @@ static void write_status(const void *self, struct dsdn_text *t)
     status_work(&l->seq, t);
     ledger_preconfirm_status(l, t);
     ledger_standby_status(l, t);
+    ledger_reading_key_status(l, t);
     status_end(&l->seq, t);
 }
 
@@ -167,6 +170,7 @@ static void write_metrics(const void *self, struct dsdn_text *t)
     metrics_put_node(&l->seq, t);
     ledger_alerts_metrics(l, t);
     ledger_standby_metrics(l, t);
+    ledger_reading_key_metrics(l, t);
     condition_metrics(&l->seq.condition, t);
     metrics_put_http(&l->seq, t);
     host_write_chain_metrics(&l->seq.host, t);
@@ -196,7 +200,7 @@ bool ledger_is_named(const struct coordinator_options *options)
     if (!options->host.genesis ||
         dsdn_genesis_load(&genesis, &dsdn_io_system, options->host.genesis, nullptr))
         return false;
-    const bool is_ledger = catalogue_of_genesis(&genesis)->loaded;
+    const bool is_ledger = genesis.is_private || catalogue_of_genesis(&genesis)->loaded;
     dsdn_genesis_free(&genesis);
     return is_ledger;
 }

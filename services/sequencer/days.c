@@ -72,7 +72,7 @@ void days_turn(struct days *d)
         d->working = true;
         d->job = (struct work_item){.run = keep, .done = keep_done};
         workers_add(d->sequencer->host.jobs, WORK_SCRUB, &d->job);
-    } else if (!d->sequencer->options->no_days) {
+    } else if (!d->sequencer->options->no_days && !d->sequencer->genesis.is_private) { /* a checkpoint has plain rows */
         offer_newest(d);
     }
 }

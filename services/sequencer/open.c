@@ -2,6 +2,7 @@
 #include "services/sequencer/sequencer.h"
 
 #include "log/private_dir.h"
+#include "log/reading_key.h"
 #include "services/host/service.h"
 #include "log/key_file.h"
 #include "net/event_history.h"
@@ -50,7 +51,8 @@ static int open_submitter(struct sequencer *seq, struct dsdn_error *error)
 {
     const struct coordinator_options *o = seq->options;
     const struct dsdn_ev_genesis_declared *g = &seq->genesis.event;
-    struct dsdn_submitter_options submitter = {.post.gas_price = o->gas_price_nano, .save = save_submission, .self = seq};
+    struct dsdn_submitter_options submitter = {
+        .post.gas_price = o->gas_price_nano, .genesis = &seq->genesis, .save = save_submission, .self = seq};
     if (o->max_gas_price_nano && o->gas_price_nano > o->max_gas_price_nano)
         return dsdn_fail(error, DSDN_E_USAGE, "--gas-price is above --max-gas-price, so no batch could be posted");
     submitter.post.max_gas_price = o->max_gas_price_nano;
@@ -176,6 +178,7 @@ int sequencer_open_log(struct sequencer *seq, struct coordinators *others, struc
     struct dsdn_follow_status status;
     if (others) options.coordinators = others;
     options.header = seq->header;
+    options.reading_key = NULL; /* the file may be a pipe, and is read already */
     options.fallback = NULL; /* outage_open opens the layers, once the directory is locked */
     options.keep_direct = options.routes = true;
     options.keeps_proofs = seq->catalogue->loaded; /* a ledger has no peers that keep them */
@@ -185,6 +188,7 @@ int sequencer_open_log(struct sequencer *seq, struct coordinators *others, struc
     options.timeout_ms = seq->options->timeout_ms;
     int rc = follower_open(f, &options, error);
     if (rc) return rc;
+    f->genesis.reading_key = seq->genesis.reading_key;
     seq->follow = f->follow;
     seq->da = f->da;
     seq->origin_lag = (uint64_t)DSDN_SETTING(host_state(&seq->host), origin_lag_max);
@@ -222,7 +226,9 @@ int sequencer_load_genesis(struct sequencer *seq, struct dsdn_error *error)
 {
     const struct coordinator_options *o = seq->options;
     int rc = host_find_network(&seq->host, PEERING_COORDINATOR, error);
+    if (!rc) rc = dsdn_reading_key_use_file(o->host.reading_key, error);
     if (!rc) rc = dsdn_genesis_load(&seq->genesis, &dsdn_io_system, host_genesis(&seq->host), error);
+    if (!rc) rc = dsdn_reading_key_check(&seq->genesis, error);
     if (!rc) rc = catalogue_check(&seq->genesis, error);
     if (!rc && !seq->catalogue->loaded && catalogue_of_genesis(&seq->genesis)->loaded) {
         seq->catalogue = catalogue_of_genesis(&seq->genesis); /* the first rules; engines find later ones in the log */

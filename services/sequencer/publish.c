@@ -2,6 +2,7 @@
 #include "services/sequencer/sequencer.h"
 
 #include "adapters/p2p/soft.h"
+#include "log/reading_key.h"
 #include "log/text/plural.h"
 
 enum { WORD_BYTES = 4096 /* more than a message of a key ceremony has */, PROBE_MS = 5000, EMPTY_RUNWAY_S = 60 };
@@ -132,7 +133,8 @@ static int post(struct sequencer *seq, struct dsdn_error *error)
         uint32_t cnt = posts_backlog && !backfill_busy(&seq->backfill) ? outage_post(seq, blobs, error) : 0;
         uint32_t certified = cnt;
         if (!cnt && outage_publishes(seq)) {
-            cnt = dsdn_publisher_post(seq->publisher, &view, blobs, DSDN_SUBMIT_BLOBS_MAX - 1, DSDN_SUBMIT_BYTES_MAX - WORD_BYTES);
+            const size_t reserved = WORD_BYTES + (seq->genesis.is_private ? DSDN_SUBMIT_BLOBS_MAX * DSDN_SEALED_OVERHEAD : 0);
+            cnt = dsdn_publisher_post(seq->publisher, &view, blobs, DSDN_SUBMIT_BLOBS_MAX - 1, DSDN_SUBMIT_BYTES_MAX - reserved);
             if (seq->hooks.add_blob && seq->hooks.add_blob(seq, &blobs[cnt])) cnt++;
         }
         if (cnt) rc = dsdn_submitter_post(seq->submitter, blobs, cnt, error);

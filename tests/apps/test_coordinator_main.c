@@ -197,6 +197,7 @@ INSTEAD(int, entries_verify,
 
 static const struct field fields[] = {
     PLAIN("genesis DSDN_GENESIS", run.host.genesis),
+    PLAIN("reading-key", run.host.reading_key),
     PLAIN("key COORDINATOR_KEY", run.key),
     PLAIN("data COORDINATOR_DATA", run.host.data),
     PARSED("da"),
@@ -260,6 +261,8 @@ static const struct field fields[] = {
     PARSED("member"),
     RANGE("threshold", threshold, 1, 255),
     PARSED("network"),
+    PLAIN("private", network.is_private),
+    PLAIN("public", network.is_public),
     PLAIN("config", description),
     PARSED("protocol"),
     RANGE("feature-level", network.level, 0, 2),

@@ -250,6 +250,7 @@ static const struct field fields[] = {
     OWN("direct", CLI_FLAG, 0, 0),
     OWN("valid-until", CLI_NUMBER, 0, UINT64_MAX),
     PARSED("protocol"),
+    PARSED("until"),
     PLAIN("data -d", data),
     PLAIN("data -d DSDN_S3_DATA", data),
     OWN("bucket", CLI_LIST, 0, 0),

@@ -86,13 +86,13 @@ text() {
 }
 
 # fetch [-f] URL: prints the body of the response to a GET; false if there is no response or, with -f, if its status is not 2xx.  For
-# polling: starting curl takes ten times as long.
+# polling: starting curl takes ten times as long.  It sends $api_token, if that is set.
 fetch() (
     LC_ALL=C url=${*: -1}
     url=${url#http://}
     host=${url%%/*}
     exec 2>/dev/null {socket}<>"/dev/tcp/${host%:*}/${host##*:}" || exit 1
-    printf 'GET %s HTTP/1.0\r\nHost: %s\r\n\r\n' "${url#"$host"}" "$host" >&$socket || exit 1
+    printf 'GET %s HTTP/1.0\r\nHost: %s\r\n%b\r\n' "${url#"$host"}" "$host" "${api_token:+Authorization: Bearer $api_token\r\n}" >&$socket || exit 1
     read -rt "$patience" -N 1 first <&$socket || exit 1 # with a timeout, `read` makes several system calls for each byte
     read -rN $((1 << 24)) response <&$socket
     response=$first$response

@@ -42,7 +42,7 @@ url=$(text url devnet) port=$(free_port)
 da="celestia:$url?namespace=$(printf %038d 0)6c696272617279303031" coordinator=http://127.0.0.1:$port
 DA_AUTH_TOKEN=$(cat token.write)
 export DA_AUTH_TOKEN
-ends 0 dsdn-coordinator init --catalogue v1.so --network library --key sequencer.key --da "$da" --parameter attest_every=3 -o genesis.json
+ends 0 dsdn-coordinator init --public --catalogue v1.so --network library --key sequencer.key --da "$da" --parameter attest_every=3 -o genesis.json
 # As release 0.2.0 wrote it, without a record of its rules.  test_ledger_identity.sh has the other kind.
 sed -Ei 's/("profile": ?"[0-9a-f]{34})[0-9a-f]*/\1/' genesis.json
 jq '.payload.version_patch = 0' genesis.json >edited && mv edited genesis.json

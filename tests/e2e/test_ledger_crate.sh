@@ -96,7 +96,7 @@ pids=($!)
 trap 'clean_up "${pids[@]}"' EXIT
 wait_line devnet.out
 da=(--da "celestia:$(text url devnet.out)?namespace=$(printf %038d 0)6f666669636530303031")
-init=(dsdn-coordinator init --network office --key sequencer.key "${da[@]}" -o genesis.json)
+init=(dsdn-coordinator init --public --network office --key sequencer.key "${da[@]}" -o genesis.json)
 founder=$(dsdn key founder.key)
 refuses 6 "exactly one founder" "${init[@]}" --catalogue rules.wasm
 [ ! -e genesis.json ] || fail "a genesis that its rules refuse was written"

@@ -95,7 +95,7 @@ refuses_upgrade() { # MODULE MESSAGE
 }
 found() { # MODULE NUMBER
     module=$1 data=data$2 port=$(free_port) da="celestia:$url?namespace=$(printf %038d 0)636c756230303030303$2"
-    ends 0 dsdn-coordinator init --catalogue "$module" --network club --key "$data.key" --da "$da" -o "$data.json" \
+    ends 0 dsdn-coordinator init --public --catalogue "$module" --network club --key "$data.key" --da "$da" -o "$data.json" \
         --parameter deadline_budget=1000
     start
 }

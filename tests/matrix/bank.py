@@ -62,7 +62,7 @@ class Bank:
         Path("sequencer.key").touch(0o600)
         Path("sequencer.key").write_text(wire.sha(b"sequencer").hex() + "\n")
         options = f"--network bank --key sequencer.key --da {chain.source}?namespace={NAMESPACE.hex()} -o genesis.json"
-        output_of("dsdn-coordinator", "init", "--catalogue", rules.module(), *options.split())
+        output_of("dsdn-coordinator", "init", "--public", "--catalogue", rules.module(), *options.split())
         genesis = json.loads(Path("genesis.json").read_text())
         parameters = {parameter["key"]: parameter["value"] for parameter in genesis["payload"]["params"]}
         parameters.update(attest_every=attest_every, fork_window=3, origin_lag_max=4)

@@ -22,7 +22,8 @@ start_devnet() { # OPTION...
     da="celestia:$url?namespace=$(printf %038d 0)6e6f7465733030303031"
 }
 
-found_ledger() { # OPTION...: its first key is a.key
+found_ledger() { # OPTION...: its first key is a.key, and it is public without --private
+    [[ " $* " == *" --private "* ]] || set -- --public "$@"
     succeeds dsdn-coordinator init --catalogue "$catalogue" --network notes --key a.key --da "$da" --token-file token.read -o genesis.json "$@"
 }
 

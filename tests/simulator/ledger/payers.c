@@ -131,8 +131,12 @@ static enum answer ask(struct dsdn_http *http, struct payment *p, const char *wa
     struct dsdn_http_answer response = {};
     (void)snprintf(url, sizeof url, "%s/transactions?timeout=10&wait=%s",
                    network.daemons[p->payer->host]->url, wait);
-    const struct dsdn_http_request request = {
-        .url = url, .body = {p->bytes, p->len}, .binary = true, .timeout_ms = REQUEST_MS};
+    const struct dsdn_http_request request = {.url = url,
+                                              .authorization =
+                                                  *payers.authorization ? payers.authorization : nullptr,
+                                              .body = {p->bytes, p->len},
+                                              .binary = true,
+                                              .timeout_ms = REQUEST_MS};
     int rc = dsdn_http_start(http, &request, &call, nullptr);
     while (!rc && !dsdn_http_done(call, &response)) rc = dsdn_http_run(http, REQUEST_MS, nullptr);
     SIM_CHECK(!rc, "cannot send a request");
@@ -185,6 +189,8 @@ static int pay(void *self, struct dsdn_error *error)
 void payers_start(void)
 {
     memset(&payers, 0, sizeof payers);
+    SIM_CHECK(!network.plan.is_private || !api_token_header(NETWORK_TOKEN, payers.authorization, nullptr),
+              "the ledger has no token");
     for (uint32_t i = 0; i < PAYERS; i++) {
         struct payer *p = &payers.list[i];
         p->user = network.users[i];

@@ -8,6 +8,7 @@
 
 #include "log/preconfirmation.h"
 #include "log/reference.h"
+#include "net/api_token.h"
 #include "tests/simulator/ledger/payments.h"
 #include "tests/simulator/platform/network.h"
 
@@ -43,6 +44,7 @@ struct payers {
     struct promise promises[PROMISES_MAX];
     uint32_t payment_cnt, promise_cnt;
     bool are_settling;
+    char authorization[API_TOKEN_HEADER_CAP]; /* empty on a public ledger */
 };
 extern struct payers payers;
 

@@ -284,7 +284,7 @@ static int try_next(struct reader *r, struct dsdn_da_height *height, enum dsdn_d
         *answer = DSDN_DA_PRUNED;
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "height %llu: the Celestia node has pruned it", wanted);
     }
-    if (r->trusted && wanted > r->trusted && SIM_EPOCH_MS + sim.now_ms - time_of(r->trusted) > DSDN_PRIMARY_PERIOD * SECOND) {
+    if (r->trusted && wanted > r->trusted && sim.epoch_ms + sim.now_ms - time_of(r->trusted) > DSDN_PRIMARY_PERIOD * SECOND) {
         *answer = DSDN_DA_BAD_HEADER;
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "height %llu: the trusted header has expired", wanted);
     }

@@ -56,7 +56,7 @@ static void produce(struct timer *timer)
     bool eventful = false;
     timer_set(timer, sim.now_ms + CELESTIA_BLOCK_MS);
     if (celestia.halted) return;
-    struct transaction **end = &add_block(SIM_EPOCH_MS + sim.now_ms)->transactions;
+    struct transaction **end = &add_block(sim.epoch_ms + sim.now_ms)->transactions;
     for (struct transaction **link = &mempool, *t; (t = *link);) {
         if (t->due_height > celestia.height) {
             link = &t->next;
@@ -76,7 +76,7 @@ static void produce(struct timer *timer)
 void celestia_begin(void)
 {
     celestia = (struct celestia){.tail = 1, .retention_ms = DSDN_PRIMARY_PERIOD * SECOND};
-    for (uint64_t i = FIRST_BLOCKS; i-- > 0;) add_block(SIM_EPOCH_MS - i * CELESTIA_BLOCK_MS);
+    for (uint64_t i = FIRST_BLOCKS; i-- > 0;) add_block(sim.epoch_ms - i * CELESTIA_BLOCK_MS);
     producer.fire = produce;
     timer_set(&producer, CELESTIA_BLOCK_MS);
 }
@@ -131,7 +131,7 @@ void chain_submit(struct transaction *t, uint32_t delay)
     }
     while (*link) link = &(*link)->next;
     *link = t;
-    const uint64_t since_block_ms = SIM_EPOCH_MS + sim.now_ms - blocks[celestia.height].time_ms;
+    const uint64_t since_block_ms = sim.epoch_ms + sim.now_ms - blocks[celestia.height].time_ms;
     const bool is_proposed = celestia.has_two_phases && since_block_ms > CELESTIA_BLOCK_MS / 5;
     t->due_height = celestia.height + 1 + delay + is_proposed;
 }

@@ -12,7 +12,7 @@ WRAP(int, clock_gettime, (clockid_t clock, struct timespec *t))
 {
     const struct machine *m = current ? current->machine : NULL;
     if (clock == CLOCK_PROCESS_CPUTIME_ID) return REAL(clock_gettime)(clock, t);
-    uint64_t ms = clock == CLOCK_REALTIME ? SIM_EPOCH_MS + sim.now_ms + (uint64_t)(m ? m->clock_offset_ms : 0)
+    uint64_t ms = clock == CLOCK_REALTIME ? sim.epoch_ms + sim.now_ms + (uint64_t)(m ? m->clock_offset_ms : 0)
                                           : sim.now_ms + MINUTE + (m ? m->index * 7919u : 0);
     *t = (struct timespec){(time_t)(ms / 1000), (long)(ms % 1000 * 1000000)};
     return 0;

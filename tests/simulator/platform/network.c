@@ -2,6 +2,7 @@
 #include "tests/simulator/platform/network.h"
 
 #include "log/key_file.h"
+#include "log/reading_key.h"
 #include "roles/protocol.h"
 #include "roles/tables.h"
 #include "services/coordinator/ceremony.h"
@@ -60,6 +61,8 @@ static void set_defaults(struct daemon *d)
     case DAEMON_COORDINATOR:
         d->options.coordinator = (struct coordinator_options){
             .host = host, .key = d->key_file, .listen = HTTP_LISTEN, .public_url = d->url, .repost_fee = 100000, .quorum_threshold = 67};
+        d->options.host.reading_key = network.plan.is_private ? NETWORK_HOST_KEY : NULL;
+        d->options.coordinator.api_token_file = network.plan.is_private ? NETWORK_TOKEN : NULL;
         break;
     case DAEMON_VALIDATOR:
         d->options.validator = (struct validator_options){
@@ -349,7 +352,7 @@ static int write_genesis(void *options, struct dsdn_error *error)
 
 void network_create(uint64_t seed, struct network_plan plan)
 {
-    sim_begin(seed);
+    sim_begin_at(seed, SIM_EPOCH_MS - plan.early_ms);
     SIM_CHECK(plan.validators <= VALIDATORS_MAX && plan.reporters <= REPORTERS_MAX && plan.users <= USERS_MAX &&
                   plan.committee <= COMMITTEE_MAX,
               "the plan is too large");
@@ -362,6 +365,8 @@ void network_create(uint64_t seed, struct network_plan plan)
                                       .network = "simulated",
                                       .profile = plan.profile,
                                       .protocol = DSDN_PROTOCOL_NEWEST,
+                                      .is_private = plan.is_private,
+                                      .is_public = plan.ledger && !plan.is_private,
                                       .no_recovery = !plan.recovery,
                                       .level = plan.ledger ? 0 : plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
@@ -463,4 +468,5 @@ void network_end(void)
     for (uint32_t i = 0; i < network.plan.users; i++) free(network.users[i]);
     free(network.operator);
     network.plan.ledger = NULL;
+    dsdn_reading_key_use(NULL);
 }

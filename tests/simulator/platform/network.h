@@ -48,6 +48,10 @@ struct user {
     struct dsdn_options options;
 };
 
+#define NETWORK_MASTER_KEY "coordinator/reading.key"
+#define NETWORK_HOST_KEY   "coordinator/host-reading.key"
+#define NETWORK_TOKEN      "coordinator/api.token"
+
 struct network_plan {
     uint32_t validators; /* members of the quorum */
     bool staked_quorum;  /* each of them has QUORUM_STAKE, and so reports under a profile */
@@ -64,6 +68,8 @@ struct network_plan {
     uint32_t version;       /* major protocol version; 0: the newest */
     uint32_t keep_log_days; /* of nodes and the gateway; 0: the default */
     const struct dsdn_catalogue *ledger; /* as with --catalogue: coordinators run a ledger, whose users have no tokens */
+    bool is_private;                     /* that ledger; its hosts have the key and the token that `init` wrote */
+    uint64_t early_ms;                   /* the run starts so long before SIM_EPOCH_MS, which is a midnight */
     const char *profile; /* of the genesis; from version 4 on.  The operator gets the tokens that are left */
     const char *parameters; /* "name=value name=value"; NULL: those of mainnet */
 };

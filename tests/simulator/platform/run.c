@@ -57,8 +57,13 @@ static void prepare_process(void)
 
 void sim_begin(uint64_t seed)
 {
+    sim_begin_at(seed, SIM_EPOCH_MS);
+}
+
+void sim_begin_at(uint64_t seed, uint64_t epoch_ms)
+{
     prepare_process();
-    sim = (struct sim){.seed = seed, .verbose = getenv("SIM_VERBOSE") != NULL, .idle_ms = SECOND};
+    sim = (struct sim){.seed = seed, .epoch_ms = epoch_ms, .verbose = getenv("SIM_VERBOSE") != NULL, .idle_ms = SECOND};
     last_address = 0;
     (void)snprintf(directory, sizeof directory, "%s/dsdn-simulator-XXXXXX", scratch_space());
     SIM_CHECK(mkdtemp(directory) && !chdir(directory), "cannot create %s: %s", directory, strerror(errno));

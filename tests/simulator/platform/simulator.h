@@ -18,7 +18,7 @@
 #define HOUR   (60 * MINUTE)
 #define DAY    (24 * HOUR)
 
-#define SIM_EPOCH_MS UINT64_C(1798761600000) /* the Unix time at which every run starts: 2027-01-01 */
+#define SIM_EPOCH_MS UINT64_C(1798761600000) /* the Unix time at which sim_begin starts a run: 2027-01-01 */
 
 enum { MACHINES_MAX = 256 };
 
@@ -31,6 +31,7 @@ struct host;
 struct sim {
     uint64_t seed;
     uint64_t now_ms; /* since the start */
+    uint64_t epoch_ms; /* the Unix time of the start */
     struct machine *machines[MACHINES_MAX];
     uint32_t machine_cnt;
     uint64_t idle_ms; /* sim_set_idle */
@@ -44,6 +45,7 @@ extern struct sim sim;
 
 /* sim_begin changes to a new directory in the scratch space; sim_end kills all processes and removes it. */
 void sim_begin(uint64_t seed);
+void sim_begin_at(uint64_t seed, uint64_t epoch_ms);
 void sim_end(void);
 
 /* Outside a process, runs everything for `ms`.  In a process, sleeps. */

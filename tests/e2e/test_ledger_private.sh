@@ -1,0 +1,92 @@
+#!/bin/bash
+# A private ledger's keys: `init`, `dsdn reading-key`, what its hosts refuse, and a recovery from Celestia.
+# The simulator has the faults and the end of a key.
+# Usage: test_ledger_private.sh BIN
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+needs cc jq python3
+# shellcheck source=tests/e2e/notes/rig.sh
+. "$(dirname "$0")/notes/rig.sh" "$1"
+
+module 1
+catalogue=v1.so
+start_devnet --blocks every=150 --first-blocks 3
+
+# ---- the choice
+init=(dsdn-coordinator init --network notes --key a.key --da "$da" --token-file token.read)
+refuses 1 "either \`init --private\`" "${init[@]}" --catalogue v1.so -o genesis.json
+refuses 1 "either \`init --private\`" "${init[@]}" --catalogue v1.so -o genesis.json --private --public
+refuses 1 "--catalogue" "${init[@]}" -o genesis.json --private
+refuses 1 "either \`init --private\`" dsdn-coordinator serve --catalogue v1.so --data served --da "$da" --token-file token.write
+touch taken.json
+refuses 2 "never overwritten" "${init[@]}" --catalogue v1.so -o taken.json --private
+[ ! -e reading.key ] && [ ! -e host-reading.key ] || fail "a failed init has left reading keys"
+ends 0 "${init[@]}" --catalogue v1.so -o genesis.json --private
+says "move it off this host" err
+[ "$(stat -c %a reading.key host-reading.key api.token | sort -u)" = 600 ] || fail "others can read a secret"
+cp reading.key master.key
+refuses 2 "another ledger" "${init[@]}" --catalogue v1.so -o second.json --private
+cmp reading.key master.key || fail "init has replaced a master key"
+mkdir other
+ends 0 dsdn-coordinator init --network other --key other/key --da "$da" --token-file token.read --catalogue v1.so -o other/genesis.json --private
+ends 0 "${init[@]}" --catalogue v1.so -o public.json --public
+
+# ---- deriving
+ends 0 dsdn reading-key host-reading.key --json
+first=$(jq -r .details.from out)
+after() { date -u -d "$first + $1 days" +%F; }
+[ "$(jq -r .details.until out)" = "$(after 400)" ] || fail "the host's key does not last 400 days"
+ends 0 dsdn reading-key reading.key --until "$(after 30)" -o short.key
+ends 0 dsdn reading-key host-reading.key --until "$(after 30)" -o same.key
+cmp short.key same.key || fail "two keys give different ones for the same day"
+ends 0 dsdn reading-key reading.key --until "$(after 402)" -o long.key
+refuses 1 "ends on $(after 30)" dsdn reading-key short.key --until "$(after 31)" -o later.key
+refuses 1 "begins on $first" dsdn reading-key short.key --until 2020-01-01 -o earlier.key
+refuses 1 "--until" dsdn reading-key short.key --until "${first}T12:00" -o noon.key
+refuses 1 "needs both" dsdn reading-key short.key --until "$first"
+refuses 2 "reading.key" dsdn reading-key short.key --until "$first" -o reading.key
+refuses 1 "not a reading key" dsdn reading-key a.key
+sed "s/$(after 30)/$(after 31)/" short.key >edited.key
+refuses 1 "dates were edited" dsdn reading-key edited.key
+
+# ---- what a host refuses
+host=(dsdn-coordinator --catalogue v1.so --key a.key --data a --da "$da" --token-file token.write --api-token-file api.token)
+refuses 6 "pass its key with --reading-key" "${host[@]}" --genesis genesis.json
+refuses 6 "another ledger" "${host[@]}" --genesis genesis.json --reading-key other/host-reading.key
+refuses 1 "at most 400 days" "${host[@]}" --genesis genesis.json --reading-key reading.key
+refuses 1 "at most 400 days" "${host[@]}" --genesis genesis.json --reading-key long.key
+refuses 1 "is public" "${host[@]}" --genesis public.json --reading-key short.key
+chmod 644 same.key
+refuses 1 "chmod 600" "${host[@]}" --genesis genesis.json --reading-key same.key
+jq --arg key "$(new_key quorum)" '.payload += {quorum_members: [$key], quorum_threshold_pct: 67}' genesis.json >quorum.json
+refuses 4 "has no quorum" "${host[@]}" --genesis quorum.json --reading-key short.key
+
+# ---- running
+api_token=$(cat api.token)
+start_with() { start "$1" --api-token-file api.token --reading-key "${@:2}"; }
+write() { # HOST NUMBER
+    echo "{\"type\": \"Written\", \"payload\": {\"topic\": \"secret\", \"number\": $2, \"add\": 1}}" >event.json
+    succeeds dsdn send event.json --catalogue v1.so --key user.key --coordinator "${address[$1]}" --api-token-file api.token --timeout "$patience"
+}
+new_key user >/dev/null
+standby=$(new_key b)
+start_with a short.key --standby "$standby"
+write a 1
+until_answers a status "\"reading_key\":{\"state\":\"ENDING\",\"until\":\"$(after 30)\""
+until_answers a metrics "dsdn_ledger_reading_key_seconds 2"
+says "the reading key ends on $(after 30)" a.log
+stop a
+start_with a host-reading.key
+write a 2
+until_answers a status '"reading_key":{"state":"VALID"'
+! file_has "the reading key ends" a.log || fail "a renewed key still gives a warning"
+
+# ---- the host is lost, and the standby has nothing but its keys
+stop a -KILL
+start_with b host-reading.key --take-over 1
+until_answers b ledger '"epoch":1'
+write b 3
+until_answers b rows/note '"number":3'
+[ "$(jq '.rows | length' page)" = 3 ] || fail "the new sequencer lacks rows: $(cat page)"
+echo "a private ledger's keys work"
