@@ -18,7 +18,7 @@
 #ifndef DSDN_STATEMACHINE_APPROVERS_H
 #define DSDN_STATEMACHINE_APPROVERS_H
 
-#include "log/io.h"
+#include "log/source.h"
 #include "statemachine/ledger.h"
 
 struct dsdn_approvers {
