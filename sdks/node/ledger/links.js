@@ -11,7 +11,7 @@
 import {join} from './encoding.js';
 import {refusal} from './errors.js';
 import {mayPass} from './servers.js';
-import {readAnswer, readLines} from './transport.js';
+import {readLines} from './transport.js';
 
 const OVERLAP_MAX = 4; // with the open response and a stream, these are a browser's six connections
 const ANSWERS_SILENT_MS = 12000; // the response begins at once, and has a line every 5 seconds
@@ -116,7 +116,7 @@ export class Link {
     this.#underWay.add(post);
     try {
       const reply = await exchange.reply;
-      const answer = reply.status === 200 ? null : await readAnswer(reply);
+      const answer = reply.status === 200 ? null : await this.#servers.readAnswer(reply);
       clearTimeout(timer);
       const {genesis} = this.#servers.identify(this.url, reply);
       if (reply.status === 200) await this.#read(post, reply);

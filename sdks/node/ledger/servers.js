@@ -5,7 +5,7 @@
 /** @import * as api from '../ledger.js' */
 /** @import {Content, Exchange, Reply} from './transport.js' */
 import {LedgerError, refusal} from './errors.js';
-import {REDIRECTIONS, readAnswer, readBody, readLines, request} from './transport.js';
+import {REDIRECTIONS, readBody, readLines, request} from './transport.js';
 
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 2000;
@@ -112,6 +112,14 @@ export class Servers {
     return request(url, this.#token ? {...content, headers: {...content.headers, Authorization: `Bearer ${this.#token}`}} : content);
   }
 
+  /** Null unless the response is JSON.  A proxy's refusal may quote the token.  @param {Reply} reply */
+  async readAnswer(reply) {
+    const body = await readBody(reply);
+    const answer = reply.status !== 401 && reply.header('content-type')?.includes('json') ? JSON.parse(body) : null;
+    if (this.#token && !reply.ok && answer?.message) answer.message = String(answer.message).replaceAll(this.#token, '[token]');
+    return answer;
+  }
+
   /** Goes on to the next URL.  @param {string} url */
   leave(url) {
     this.#answering.delete(url);
@@ -162,6 +170,8 @@ export class Servers {
     const waited = performance.now() - since;
     failures.set(url, failure);
     this.leave(url);
+    const unauthorized = [...failures.values()].find(({code}) => code === 'UNAUTHORIZED');
+    if (unauthorized && failures.size === this.urls.length) throw unauthorized; // one that is down must not hide it
     if (this.urls.every((each) => failures.get(each) instanceof WrongServer)) throw failure;
     if (waited >= this.timeoutMs) {
       throw new LedgerError('UNAVAILABLE', Array.from(failures, ([each, why]) => describe(each, why)).join('; '));
@@ -183,7 +193,7 @@ export class Servers {
     const response = await exchange.reply;
     const answer = check && response.ok ?
       await check(response.header('dsdn-answer'), await readBody(response), sent).catch((failure) => { throw wrongAnswer(url, failure); }) :
-      await readAnswer(response);
+      await this.readAnswer(response);
     if (permit && answer?.code === 'NO_AUTHORITY' && this.identify(url, response).genesis) this.#standbys.add(url);
     else this.#admit(url, response, answer, {seen, anyAge: anyAge && (response.ok || Boolean(permit))});
     if (promised && response.ok && lacks(answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
@@ -258,7 +268,7 @@ export class Servers {
       const timer = setTimeout(cut, this.urls.length > 1 ? Math.min(this.attemptMs, STREAM_START_MS) : this.attemptMs, 'no answer came in time');
       const response = await reply.finally(() => clearTimeout(timer));
       if (!response.ok) {
-        const answer = await readAnswer(response).catch(() => null);
+        const answer = await this.readAnswer(response).catch(() => null);
         this.#admit(url, response, answer, {seen});
         throw refusal(answer, response.status);
       }

@@ -127,12 +127,6 @@ export async function readBody(reply) {
   return content;
 }
 
-/** Null unless the response is JSON.  The body of a 401 is ignored, since it might quote the token.  @param {Reply} reply */
-export async function readAnswer(reply) {
-  const content = await readBody(reply);
-  return reply.status !== 401 && reply.header('content-type')?.includes('json') ? JSON.parse(content) : null;
-}
-
 /** Yields the complete lines that have arrived.  @param {Reply} reply @param {Exchange['cut']} cut @param {number} silentMs */
 export async function* readLines(reply, cut, silentMs) {
   for (let begun = ''; ;) {

@@ -4,6 +4,7 @@ The first part of a path says how it behaves, and has a suffix for each client. 
 
 /locked    It takes only the right token, and quotes a wrong one.
 /revoking  The same until it has read a transaction.  Then it hangs up, and takes no token.
+/403, /503 They refuse with that status, and quote the token.
 /moved     It redirects to /elsewhere.
 /honest    It signs two pages.
 /unsigned  It drops the signature.
@@ -38,6 +39,8 @@ class Handler(BaseHTTPRequestHandler):
         seen.append({"path": url.path, "token": token, "is_proxied": bool(url.netloc)})
         if role == "seen":
             self.respond(200, json.dumps(seen))
+        elif role.isdigit():
+            self.respond(int(role), json.dumps({"code": "REFUSED", "message": f"{token} is unknown"}))
         elif role == "moved":
             self.respond(307, "{}", {"Location": "/elsewhere/schema"})
         elif role not in ("locked", "revoking"):

@@ -66,7 +66,8 @@ async function keepsToken() {
   const token = 'right-0123456789', event = {type: 'E', payload: {}}, options = {token: `\ufeff# ours\r\n${token}\r\nsecond\n`, timeout: 36000};
   const seen = async () => json((await once(get(`${url}/seen`), 'response'))[0]);
   assert.match((await fails('UNAUTHORIZED', connect(`${url}/locked`, {timeout: 36000}))).message, /needs a token/);
-  await fails('UNAUTHORIZED', connect([`${url}/locked-1`, `${url}/locked-2`], {...options, token: 'wrong-0123456789'}));
+  await fails('UNAUTHORIZED', connect([`${url}/locked`, `${url}/503`], {...options, token: 'wrong-0123456789'}));
+  await fails('REFUSED', connect(`${url}/403`, options));
   for (const wrong of ['', null, `${token} x`, `${token}\u00e9`]) await fails('INVALID', connect(url, {token: wrong}));
   assert.match((await fails('UNSUPPORTED', connect(`${url}/moved`, options))).message, /redirects/);
 

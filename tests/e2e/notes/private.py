@@ -92,7 +92,8 @@ def keeps_token():
     earlier, parent = len(seen()), connect(f"{url}/locked", **options)
     assert not os.waitpid(os.fork() or os._exit(not parent.subscribe()), 0)[1]  # a child has the token too
     assert "needs a token" in fails("UNAUTHORIZED", connect, f"{url}/locked", timeout=36000).message
-    fails("UNAUTHORIZED", connect, [f"{url}/locked-1", f"{url}/locked-2"], **options | {"token": WRONG_TOKEN})
+    fails("UNAUTHORIZED", connect, [f"{url}/locked", f"{url}/503"], **options | {"token": WRONG_TOKEN})
+    fails("REFUSED", connect, f"{url}/403", **options)
     for wrong in "", TOKEN.encode(), f"{TOKEN} x", f"{TOKEN}é":
         fails("INVALID", connect, url, token=wrong)
     assert "redirects" in fails("UNSUPPORTED", connect, f"{url}/moved", **options).message
