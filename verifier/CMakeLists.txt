@@ -44,7 +44,7 @@ list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
 take(audit progress driver/replay questions/prove questions/row)
 take(audit/derive celestia celestia_follow more open opening place proven_log session source verified warnings)
-take(audit/check conduct_text findings ledger onlooker run scan second_pass start watch)
+take(audit/check conduct_text findings ledger migration onlooker run scan second_pass start watch)
 take(audit/saved range)
 take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)
@@ -53,6 +53,7 @@ take(adapters/celestia audit chain commit commitment dah header keep light merkl
 take(adapters/days index mirror proof_sections recent)
 take(net download http_policy http_rate)
 take(views catalogues event events flows invariants ledger_checks ledger_flows ledger_rules names output picture recovery)
+take(views known movements rule_changes)
 take(sinks/files format)
 # Ledgers need the interpreter, of which the exact loop is enough.
 take(sinks/exec/wasm advice body exact link long machine module reader sections)

@@ -43,8 +43,10 @@ bool verifier_option(const char *name, const char *value)
         {"preconfirmation", .text = &options.preconfirmation},
         {"quiet", .flag = &options.quiet},
         {"require", .text = &options.require},
+        {"rules", .text = &options.rules},
         {"timeout", .number = &options.timeout, .most = 86400},
         {"to", .text = &options.to},
+        {"trust-approver", .list = &options.trust_approver},
         {"trusted-header", .text = &options.trusted_header},
         {"verbose", .flag = &options.verbose},
     };

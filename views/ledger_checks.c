@@ -46,8 +46,7 @@ static void copy_shown(char *out, size_t cap, const char *text)
     out[dsdn_shown(out, strlen(out))] = 0;
 }
 
-/* About the newest batch. */
-static struct ledger_note note_of(enum ledger_note_kind kind, const struct dsdn_engine *engine)
+struct ledger_note ledger_note_of(enum ledger_note_kind kind, const struct dsdn_engine *engine)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
     assert(head->sequence > 0);
@@ -70,7 +69,7 @@ static void set_id(struct ledger_note *note, const struct dsdn_engine *engine, c
 const char *ledger_note_message(const struct ledger_note *note, char *out, size_t cap)
 {
     char where[72], more[56] = "", whole[NOTE_MESSAGE_CAP];
-    assert(note->kind != NOTE_RULES);
+    assert(note->kind < NOTE_RULES);
     if (note->first == note->last)
         (void)snprintf(where, sizeof where, "batch %" PRIu64, note->first);
     else
@@ -97,7 +96,7 @@ bool ledger_invariant_is_broken(const struct dsdn_invariant *invariant, const st
     char detail[INVARIANT_DETAIL_CAP];
     struct dsdn_sha256 hash;
     if (invariant_holds(invariant, engine, genesis, detail)) return false;
-    *note = note_of(NOTE_BROKEN, engine);
+    *note = ledger_note_of(NOTE_BROKEN, engine);
     note->first = first;
     note->out_of_fuel = strncmp(detail, "function ", strlen("function ")) == 0 && strstr(detail, no_fuel);
     copy_shown(note->name, sizeof note->name, invariant->name);
@@ -198,7 +197,7 @@ static bool is_due(const struct ledger_checks *checks, const struct dsdn_engine 
 static int note_rules(struct ledger_checks *checks, const struct dsdn_engine *engine,
                       struct dsdn_error *error)
 {
-    const struct ledger_note note = note_of(NOTE_RULES, engine);
+    const struct ledger_note note = ledger_note_of(NOTE_RULES, engine);
     return ledger_checks_add(checks, &note, error);
 }
 
@@ -209,7 +208,7 @@ static int note_failures(struct ledger_checks *checks, const struct dsdn_engine 
     char name[DSDN_RULE_NAME_TEXT], text[DSDN_RULE_FAULT_TEXT];
     uint32_t cnt;
     const struct dsdn_rule_fault *faults = dsdn_rule_faults(dsdn_engine_state(engine), &cnt);
-    struct ledger_note note = note_of(NOTE_FAILED, engine);
+    struct ledger_note note = ledger_note_of(NOTE_FAILED, engine);
     for (uint32_t i = 0; i < cnt; i++) {
         if (faults[i].step == DSDN_STEP_EVENT || ++note.count > 1) continue;
         copy_shown(note.name, sizeof note.name,
@@ -230,7 +229,7 @@ static int check_books(struct ledger_checks *checks, const struct dsdn_engine *e
     const struct dsdn_movement *m =
         rc ? NULL : dsdn_ledger_books_breach(engine, batch, NULL, text, sizeof text);
     if (!m) return rc;
-    struct ledger_note note = note_of(NOTE_UNBALANCED, engine);
+    struct ledger_note note = ledger_note_of(NOTE_UNBALANCED, engine);
     copy_shown(note.name, sizeof note.name, "movements");
     copy_shown(note.text, sizeof note.text, text);
     for (; m; m = dsdn_ledger_books_breach(engine, batch, m, text, sizeof text)) note.count++;

@@ -20,6 +20,9 @@ enum ledger_note_kind {
     NOTE_STILL_BROKEN, /* repeats one, because another invariant has changed */
     NOTE_FAILED,       /* deadlines or migrations were undone */
     NOTE_RULES,        /* the first batch of new rules */
+    /* Only an audit adds these, after that note (audit/check/migration.h). */
+    NOTE_MIGRATION,     /* `count` movements, with their sum in `name` and the largest in `text` */
+    NOTE_MIGRATED_ROWS, /* `count` rows of the table `name` */
     NOTE_KINDS
 };
 
@@ -69,6 +72,9 @@ int ledger_checks_state(struct ledger_checks *checks, const struct dsdn_engine *
                         const struct dsdn_genesis *genesis, struct dsdn_error *error);
 int ledger_checks_add(struct ledger_checks *checks, const struct ledger_note *note, struct dsdn_error *error);
 
+/* An empty note about the newest batch. */
+struct ledger_note ledger_note_of(enum ledger_note_kind kind, const struct dsdn_engine *engine);
+
 /* Whether the checks of a range, which began before batch `first`, found what `checks` would have gone on to
  * find. They may not if an invariant changed between the two scheduled checks around that batch. */
 bool ledger_checks_meet(const struct ledger_checks *checks, const struct ledger_checks *range,
@@ -89,7 +95,7 @@ static inline bool ledger_note_is_breach(const struct ledger_note *note)
     return note->kind == NOTE_UNBALANCED || note->kind == NOTE_BROKEN;
 }
 
-/* Describes any note but one of new rules, and returns `out`.  It is safe to print, even if it was cut. */
+/* Describes a breach or a failure, and returns `out`.  It is safe to print, even if it was cut. */
 const char *ledger_note_message(const struct ledger_note *note, char *out, size_t cap);
 
 #endif

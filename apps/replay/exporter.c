@@ -52,6 +52,13 @@ static void write_verdict(struct dsdn_text *t, const struct audit_standing *s)
         for (int known = 0; known < 2; known++)
             dsdn_text_format(t, "dsdn_auditor_misconduct{kind=\"%s\",known=\"%s\"} %" PRIu64 "\n",
                              misconduct_kind_name(kind), known ? "true" : "false", s->cases[kind][known]);
+    family(t, "rule_changes", "gauge", "changes of a ledger's module or approvers since its genesis");
+    for (enum rule_change_kind kind = 0; kind < RULE_CHANGE_KINDS; kind++)
+        for (int known = 0; known < 2; known++)
+            dsdn_text_format(t, "dsdn_auditor_rule_changes{kind=\"%s\",acknowledged=\"%s\"} %" PRIu64 "\n",
+                             rule_change_kind_name(kind), known ? "true" : "false", s->changes[kind][known]);
+    if (s->changed_ms)
+        gauge(t, "rule_change_timestamp_seconds", s->changed_ms / 1000, "the time of the newest such change");
     if (s->has_invariants)
         gauge(t, "invariants_hold", s->invariants_hold, "0 if the state breaks an invariant");
 }

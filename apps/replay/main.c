@@ -151,6 +151,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->quiet = options->quiet;
     o->witness = list_of(options->witness.items, options->witness.cnt);
     o->mirror = list_of(options->mirror.items, options->mirror.cnt);
+    o->trust_approver = list_of(options->trust_approver.items, options->trust_approver.cnt);
     o->without = list_of(options->without.items, options->without.cnt);
     o->set = list_of(options->set.items, options->set.cnt);
     o->inputs = list_of(options->inputs.items, options->inputs.cnt);
@@ -161,8 +162,8 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
         if (o->format && strcmp(o->format, "json") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--json contradicts --format %s", o->format);
         o->format = "json";
     }
-    if (command->bit == COMMAND_EXPORT && !export_is_database(o) && (o->expect_root || o->require || o->known || o->json || o->jobs || options->state_dir))
-        return dsdn_fail(error, DSDN_E_USAGE, "export takes --expect-root, --require, --known, --json, --jobs and --state-dir only for a database (--format sqlite)");
+    if (command->bit == COMMAND_EXPORT && !export_is_database(o) && (o->expect_root || o->require || o->known || o->rules || o->trust_approver.cnt || o->json || o->jobs || options->state_dir))
+        return dsdn_fail(error, DSDN_E_USAGE, "export takes --expect-root, --require, --known, --rules, --trust-approver, --json, --jobs and --state-dir only for a database (--format sqlite)");
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
     if (options->junit && strcmp(arguments->items[0], "check") == 0) fixture_outdate_junit(options->junit);
@@ -187,11 +188,12 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     return rc || !o->state ? rc : output_check_state(o->state, error);
 }
 
-static const struct cli_scope scopes[] = {{COMMAND_REPLAY, "--checkpoints", "--verify", NULL},
+static const struct cli_scope scopes[] = {{COMMAND_REPLAY, "--checkpoints --rules --trust-approver", "--verify", NULL},
+                                          {COMMAND_SERVE, "--rules --trust-approver", "--verify", NULL},
                                           {COMMAND_CHECKPOINT, "--at --from --output --force", "create", NULL},
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
-                                          {COMMAND_SHARD, "--workers --json --roles --max-errors --known --state --verbose", "merge", NULL},
+                                          {COMMAND_SHARD, "--workers --json --roles --max-errors --known --rules --trust-approver --state --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--require", "plan merge", NULL},
                                           {COMMAND_SHARD, "--source --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},

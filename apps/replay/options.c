@@ -21,6 +21,7 @@
     (COMMAND_GENERATE | COMMAND_IMPORT | COMMAND_EXPORT | COMMAND_CHECKPOINT | COMMAND_PROVE |               \
      COMMAND_REPORT | COMMAND_CAPSULE | COMMAND_STATEMENT | LISTING)
 #define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | COMMAND_AUDIT | WRITING)
+#define JUDGING (COMMAND_REPLAY | COMMAND_REPORT | COMMAND_CAPSULE | COMMAND_COSIGN | COMMAND_SHARD | COMMAND_STATEMENT | COMMAND_EXPORT | COMMAND_SERVE)
 #define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN)
 
 #define AT(field) offsetof(struct options, field)
@@ -148,6 +149,15 @@ const struct cli_option replay_options[] = {
      "invariants. Each line starts with an ID from the report, or with a validator's key, which stands for "
      "all its wrong roots. The rest of the line is a comment. A wrong root from the sequencer, or from over "
      "a third of the voting power, cannot be acknowledged.", NULL},
+    {"rules", 0, CLI_TEXT, "FILE", AT(audit.rules), 0, 0, JUDGING, NULL, "FILE",
+     "acknowledge the ledger's later modules whose SHA-256 are listed in FILE\n"
+     "New rules can rewrite any row. So an audit exits with 6 for every module after the one of the genesis, and "
+     "for every adoption or change of approvers, until it is acknowledged. Each line starts with a hash from "
+     "the report, or from sha256sum. The rest of the line is a comment. Acknowledged changes are still reported.", NULL},
+    {"trust-approver", 0, CLI_LIST, "KEY,...", AT(trust_approver), 0, 0, JUDGING, NULL, NULL,
+     "acknowledge a ledger's new rules if these approvers agreed; may be repeated\n"
+     "A module counts as acknowledged if the approvals of trusted keys alone were enough for it. An adoption or "
+     "a change of approvers counts if all of the new ones are trusted.", NULL},
     {"cosigners", 0, CLI_TEXT, "FILE", AT(audit.cosigners), 0, 0, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
      "require cosignatures from enough of the auditors listed in FILE\n"
      "FILE lists the auditors' keys, a threshold and an assurance. With --verify, the cosignatures must be "

@@ -14,7 +14,7 @@ struct options {
     bool quiet, no_color, review, newest;
     uint64_t max_memory, seconds;
     const char *progress, *listen, *http, *state_dir, *junit;
-    struct cli_list witness, mirror, without, inputs, folders, set;
+    struct cli_list witness, mirror, without, inputs, folders, set, trust_approver;
 };
 
 extern const struct cli_option replay_options[];

@@ -103,6 +103,17 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
     return c->refusal.code = dsdn_error_exit(rc) == of_log ? DSDN_OK : rc;
 }
 
+/* Their hashes also stand for the approvers whom the sender trusts. */
+static void put_acknowledged(struct dsdn_text *t, const struct changes *changes)
+{
+    if (changes_open_cnt(changes) == changes->cnt) return;
+    dsdn_text_key(t, "rules");
+    dsdn_text_open(t, '[');
+    for (size_t i = 0; i < changes->cnt; i++)
+        if (changes->list[i].is.is_acknowledged) dsdn_text_hex(t, changes->list[i].is.hash, 32);
+    dsdn_text_close(t, ']');
+}
+
 /* The options of the verifier's reportLog.  Published days grow, and an archive does not. */
 static void put_request(void *self, struct dsdn_text *t)
 {
@@ -116,6 +127,7 @@ static void put_request(void *self, struct dsdn_text *t)
     member_text(t, "trustedHeader", recheck_header(c->run, word));
     member_text(t, "expectRoot", o->expect_root);
     member_text(t, "require", o->require);
+    put_acknowledged(t, &c->run->changes);
     member_text(t, "from", o->from);
     member_text(t, "to", o->published ? recheck_end(c->run, word) : o->to);
     dsdn_text_close(t, '}');

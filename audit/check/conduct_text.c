@@ -8,66 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { KNOWN_BYTES_MAX = 64 << 20, LISTED_MAX = 10000, LINES_MAX = 10 };
-
-/* ---- --known ---- */
-
-static bool is_among(char c, const char *set)
-{
-    return c && strchr(set, c);
-}
-
-static int parse_known(struct known *known, const char *text, size_t len, struct dsdn_error *error)
-{
-    const char *end = text + len;
-    for (size_t line = 1; text < end; line++) {
-        char what[64];
-        uint8_t value[32];
-        while (text < end && is_among(*text, " \t")) text++;
-        if (end - text > 3 && memcmp(text, "ID ", 3) == 0 && !is_among(text[3], " \t\n#,;"))
-            text += 3; /* a line that was copied from a report */
-        const char *word = text;
-        while (text < end && !is_among(*text, " \t\n#,;")) text++;
-        if (text > word) {
-            (void)snprintf(what, sizeof what, "the ID or key in line %zu of --known", line);
-            int rc = dsdn_typed_hex(what, word, (size_t)(text - word), value, 32, error);
-            if (rc) return rc;
-            memcpy(known->sorted[known->cnt++], value, 32);
-        }
-        const char *line_end = memchr(text, '\n', (size_t)(end - text));
-        text = line_end ? line_end + 1 : end;
-    }
-    qsort(known->sorted, known->cnt, 32, known_order);
-    return DSDN_OK;
-}
-
-int known_load(struct known *known, const char *path, struct dsdn_error *error)
-{
-    uint8_t *text;
-    size_t len;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    if (dsdn_typed_read(&dsdn_io_system, path, KNOWN_BYTES_MAX, &text, &len, &why)) /* no fault of the log */
-        return dsdn_fail_at(error, DSDN_E_USAGE, path, DSDN_NO_OFFSET, "cannot read --known: %.300s",
-                            why.message);
-    struct known loaded = {.sorted = calloc(len / 64 + 1, 32)};
-    int rc = loaded.sorted ? parse_known(&loaded, (const char *)text, len, error)
-                           : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    free(text);
-    known_free(rc ? &loaded : known);
-    if (rc)
-        dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    else
-        *known = loaded;
-    return rc;
-}
-
-void known_free(struct known *known)
-{
-    free(known->sorted);
-    *known = (struct known){0};
-}
-
-/* ---- reports ---- */
+enum { LISTED_MAX = 10000, LINES_MAX = 10 };
 
 typedef void case_writer(struct dsdn_text *t, const struct misconduct *m, const struct known *known);
 

@@ -5,10 +5,11 @@
 #include "audit/decide/conduct.h"
 #include "log/json.h"
 
-/* Each line of the file starts with an ID or a validator's key.  The rest of the line is a comment, as is a
- * line that starts with #.  After a failure *known is unchanged. */
-int known_load(struct known *known, const char *path, struct dsdn_error *error);
-void known_free(struct known *known);
+/* Each line of the file starts with an ID or a validator's key. */
+static inline struct known_file conduct_file(const char *path)
+{
+    return (struct known_file){path, "--known", "the ID or key"};
+}
 
 void misconduct_write(struct dsdn_text *text, const struct misconduct *m, const struct known *known);
 

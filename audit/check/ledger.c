@@ -1,5 +1,6 @@
 #include "audit/check/ledger.h"
 
+#include "audit/check/migration.h"
 #include "audit/check/second_pass.h"
 #include "statemachine/rules.h"
 
@@ -9,6 +10,15 @@ int run_ledger_begin(struct run *run, struct dsdn_error *error)
 {
     if (!run_is_of_ledger(run)) return DSDN_OK;
     return ledger_checks_begin(&run->done.ledger, run->session.engine, run->genesis, error);
+}
+
+int run_ledger_batch(struct run *run, const struct dsdn_engine *engine, const struct dsdn_prepared *batch,
+                     struct dsdn_error *error)
+{
+    struct ledger_checks *checks = &run->done.ledger;
+    const uint64_t before = checks->at.version;
+    const int rc = ledger_checks_batch(checks, engine, run->genesis, batch, error);
+    return rc || !before || before == checks->at.version ? rc : migration_note(checks, engine, error);
 }
 
 /* ---- finding the batch that broke an invariant ---- */

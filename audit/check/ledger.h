@@ -17,6 +17,10 @@ static inline bool run_is_of_ledger(const struct run *run)
 /* run->done begins at the session's state.  It does nothing for other logs. */
 int run_ledger_begin(struct run *run, struct dsdn_error *error);
 
+/* Takes the batch that the engine of a ledger has just applied. */
+int run_ledger_batch(struct run *run, const struct dsdn_engine *engine, const struct dsdn_prepared *batch,
+                     struct dsdn_error *error);
+
 /* Reports the notes that are new.  With `checks_state`, it checks the session's state first, and may read the
  * source again to name the batch of a breach.  It does nothing for other logs, and for ranges. */
 int run_ledger_report(struct run *run, bool checks_state, struct dsdn_error *error);

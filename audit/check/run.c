@@ -45,6 +45,12 @@ void run_cover(struct run *run)
     if (run->input.kind != INPUT_STREAM) run->session.exhausted = true; /* the source has moved, so it must seek */
 }
 
+void run_read_changes(struct run *run)
+{
+    changes_read(&run->changes, run->session.engine, &run->input.genesis, &run->done.ledger,
+                 run->options->verify ? &run->acknowledged : NULL);
+}
+
 int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
 {
     const struct proven source = proven_of(run);
@@ -67,6 +73,8 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
                           .cosigned = run->cosigned,
                           .coverage = run->coverage,
                           .reexecuted = run->reexecuted};
+    run_read_changes(run);
+    found.unacknowledged = run->changes.status;
     if (run->preconfirmed.cnt) found.unkept = preconfirmed_status(&run->preconfirmed);
     if (rc) found.failure = *failure;
     found.failure.code = rc;
@@ -152,7 +160,7 @@ int run_begin_checks(struct run *run, struct dsdn_error *error)
 
 static int check_rules(struct run *run, const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
 {
-    if (run_is_of_ledger(run)) return ledger_checks_batch(&run->done.ledger, e, run->genesis, p, error);
+    if (run_is_of_ledger(run)) return run_ledger_batch(run, e, p, error);
     if (!run->genesis) return DSDN_OK;
     int rc = invariants_batch(&run->invariants, e, run->genesis, error);
     if (!rc) run->done.sound_next = session_next(&run->session);
@@ -348,6 +356,7 @@ void run_reset(struct run *run)
     session_end(&run->session);
     run->session = (struct session){0};
     run->adopted = run->started = run->in_span = run->has_roots = run->has_digest = false;
+    changes_free(&run->changes);
     audited_free(&run->done);
     invariants_free(&run->invariants);
     conduct_free(&run->conduct);
@@ -378,6 +387,7 @@ void run_free(struct run *run)
     dsdn_buffer_free(&run->held);
     preconfirmed_free(&run->preconfirmed);
     known_free(&run->known);
+    acknowledged_free(&run->acknowledged);
     free(run->vouchers);
     cosigners_free(run->cosigners);
     dsdn_sign_wipe(&run->signer);

@@ -12,6 +12,7 @@
 #include "audit/derive/session.h"
 #include "audit/saved/range.h"
 #include "audit/tell/subject.h"
+#include "audit/decide/changes.h"
 #include "audit/decide/invariants.h"
 #include "audit/decide/preconfirmed.h"
 #include "audit/decide/verdict.h"
@@ -80,6 +81,7 @@ struct run {
     uint64_t end;    /* stop before this sequence; UINT64_MAX = none */
     uint64_t checked_below; /* as in struct dsdn_replay_options */
     struct known known;
+    struct acknowledged acknowledged; /* --rules and --trust-approver */
     struct {       /* --from checkpoint:FILE, where it is only a place */
         bool is_place;
         uint64_t next;
@@ -126,6 +128,7 @@ struct run {
     size_t announced;                          /* cases that were passed to options->problem */
     struct dsdn_error cosigned, reexecuted;    /* as in struct found */
     struct coverage coverage;                  /* by run_cover */
+    struct changes changes;                    /* by run_read_changes */
     struct verdict verdict;                    /* by run_decide */
     struct subject subject;                    /* of that verdict, once the run has ended */
     int events_fd;     /* --events-out; -1: none */
@@ -178,6 +181,9 @@ int run_begin_checks(struct run *run, struct dsdn_error *error);
 
 /* run_count_batch counts and checks a batch that a follower has applied to the session's engine. */
 int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error);
+
+/* run_read_changes lists a ledger's changes of rules and approvers up to the session's state.  run_decide calls it too. */
+void run_read_changes(struct run *run);
 
 /* run_decide hands the facts to verdict_decide.  rc and failure are how the run has ended, or 0 if it came to its end.  It may
  * be called again when more is known.  Returns the code of run->verdict.status. */

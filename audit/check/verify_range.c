@@ -84,6 +84,7 @@ static int verify(struct run *run, const struct range_request *request, struct r
     int rc = replay(run, request->guide, range, error);
     progress_hide(&run->progress);
     if (!run->started) return rc;
+    if (request->changes) changes_read(request->changes, run->session.engine, &run->input.genesis, &range->done.ledger, request->accepted);
     run->done = (struct audited){0};
     int failed = rc == DSDN_E_INTERRUPTED ? save(run, request->save_interrupted, error) : DSDN_OK;
     if (!failed && rc != DSDN_E_INTERRUPTED && run->finding_cnt) return *error = run->findings[0], error->code;

@@ -22,6 +22,8 @@ struct range_request {
     const char *save;       /* NULL, or a file for the state after the range */
     const char *save_interrupted; /* NULL, or a file for the state after an interruption */
     const struct range_guide *guide; /* or NULL */
+    struct changes *changes;         /* NULL, or gets those of the state after the range, with its notes, */
+    const struct acknowledged *accepted; /* judged by this */
     bool is_last;                    /* the invariants are also checked after it */
 };
 

@@ -180,16 +180,6 @@ void conduct_free(struct conduct *conduct)
 
 /* ---- acknowledgements ---- */
 
-int known_order(const void *a, const void *b)
-{
-    return memcmp(a, b, 32);
-}
-
-bool known_lists(const struct known *known, const uint8_t value[32])
-{
-    return known->cnt && bsearch(value, known->sorted, known->cnt, 32, known_order);
-}
-
 bool misconduct_is_pair(const struct misconduct *m)
 {
     return m->kind == MISCONDUCT_DOUBLE_SIGNATURE || m->kind == MISCONDUCT_DOUBLE_CERTIFICATE;

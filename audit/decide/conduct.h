@@ -18,6 +18,7 @@
 #include "audit/decide/claims.h"
 #include "log/preconfirmation.h"
 #include "statemachine/follow.h"
+#include "views/known.h"
 #include "views/ledger_checks.h"
 
 /* The numbers are part of the ID. */
@@ -87,14 +88,7 @@ int conduct_add(struct conduct *conduct, const struct misconduct *m, bool *is_ne
 bool conduct_has_breach(const struct conduct *conduct, const struct ledger_note *breach);
 void conduct_free(struct conduct *conduct); /* leaves it zeroed */
 
-/* What the auditor has acknowledged with --known: IDs, and keys of validators, which stand for all their
- * wrong roots. */
-struct known {
-    uint8_t (*sorted)[32];
-    size_t cnt;
-};
-int known_order(const void *a, const void *b);
-bool known_lists(const struct known *known, const uint8_t value[32]);
+/* The list of --known has IDs, and keys of validators, which stand for all their wrong roots. */
 
 /* Finds the incidents, and what is acknowledged of each.  Call it after either argument has changed. */
 void conduct_review(struct conduct *conduct, const struct known *known);

@@ -33,9 +33,9 @@ void modules_review(const struct dsdn_engine *engine, struct dsdn_source *rest, 
         return;
     const int status = verdict->status.code;
     if (status == before.code || status == DSDN_E_MISCONDUCT || status == DSDN_E_INVARIANT ||
-        verdict->is_only_unkept)
+        verdict->is_only_unkept || verdict->is_only_changed)
         verdict->status = verdict->log;
-    verdict->is_only_unkept = false;
+    verdict->is_only_unkept = verdict->is_only_changed = false;
     verdict->assurance = ASSURANCE_NONE;
     verdict->new_fault = false;
 }
@@ -59,28 +59,7 @@ static bool find_start(const struct dsdn_genesis *genesis, const struct ledger_c
     return false;
 }
 
-/* The newest first. */
-static void add_changes(const struct dsdn_state *s, const struct ledger_checks *checks, char *verdict,
-                        size_t cap)
-{
-    enum { NAMED_MAX = 4 };
-    uint64_t cnt = 0;
-    for (uint64_t i = checks->at.cnt; i--;) {
-        const struct ledger_note *note = &checks->notes[i];
-        struct dsdn_rules_record record;
-        if (note->kind != NOTE_RULES || ++cnt > NAMED_MAX) continue;
-        const bool is_recorded = dsdn_rules_find(s, (uint16_t)note->rules, &record);
-        (void)snprintf(verdict + strlen(verdict), cap - strlen(verdict), "%s to %" PRIu64 " (%.16s) on %s",
-                       cnt == 1 ? "; the rules changed" : ",", note->rules,
-                       is_recorded ? HEX(record.identity) : "not recorded",
-                       verdict_date(note->time_ms, (char[VERDICT_DATE_CAP]){0}));
-    }
-    if (cnt > NAMED_MAX)
-        (void)snprintf(verdict + strlen(verdict), cap - strlen(verdict), ", %" PRIu64 " times in all", cnt);
-}
-
-void modules_clause(const struct dsdn_engine *engine, const struct ledger_checks *checks, char *verdict,
-                    size_t cap)
+void modules_clause(const struct dsdn_engine *engine, char *verdict, size_t cap)
 {
     struct dsdn_rules_record record;
     const struct dsdn_catalogue *given = catalogue_given();
@@ -94,7 +73,6 @@ void modules_clause(const struct dsdn_engine *engine, const struct ledger_checks
     else if (given)
         (void)snprintf(verdict + len, cap - len, "; with the module %.16s, which the log does not record",
                        HEX(catalogue_module(given)->hash));
-    add_changes(s, checks, verdict, cap);
 }
 
 void modules_lines(const struct dsdn_engine *engine, const struct dsdn_genesis *genesis,

@@ -11,9 +11,8 @@
  * `rest` is searched for later records, and may be NULL.  So may `engine`, here and below. */
 void modules_review(const struct dsdn_engine *engine, struct dsdn_source *rest, struct verdict *verdict);
 
-/* Appends the newest rules, and the latest changes of rules, to a good verdict. */
-void modules_clause(const struct dsdn_engine *engine, const struct ledger_checks *checks, char *verdict,
-                    size_t cap);
+/* Appends the newest rules to a good verdict. */
+void modules_clause(const struct dsdn_engine *engine, char *verdict, size_t cap);
 /* The report's lines, and its JSON members; nothing for a log without modules. */
 void modules_lines(const struct dsdn_engine *engine, const struct dsdn_genesis *genesis,
                    const struct ledger_checks *checks, struct dsdn_text *t);

@@ -260,9 +260,10 @@ static bool is_incomplete(const struct dsdn_error *error)
     return dsdn_error_exit(error->code) == 6;
 }
 
-struct dsdn_error verdict_status(const struct dsdn_error *log, const struct conduct *conduct,
-                                 const struct known *known)
+struct dsdn_error verdict_status(const struct dsdn_error *log, const struct dsdn_error *unacknowledged,
+                                 const struct conduct *conduct, const struct known *known)
 {
+    if (!log->code && unacknowledged->code) log = unacknowledged;
     const struct misconduct *worst = conduct_worst(conduct, known);
     bool comes_first = worst && (!log->code || (is_incomplete(log) && worst->code != DSDN_E_MISCONDUCT));
     return comes_first ? misconduct_error(worst) : *log;
@@ -296,12 +297,13 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     if (found->reexecuted.code &&
         (!v->log.code || (is_incomplete(&v->log) && !is_incomplete(&found->reexecuted))))
         v->log = found->reexecuted;
-    v->status = verdict_status(&v->log, found->conduct, asked->known);
+    v->status = verdict_status(&v->log, &found->unacknowledged, found->conduct, asked->known);
+    v->is_only_changed = !v->log.code && v->status.code && v->status.code == found->unacknowledged.code;
     v->is_only_unkept = !v->status.code && found->unkept.code;
     if (v->is_only_unkept) v->status = found->unkept;
 
     assert(v->log.code || (!found->faulty && v->assurance >= assurance_required(asked, source)));
     assert(v->log.code || coverage_is_whole(&found->coverage));
     assert(v->log.code || !pins_check_compared(&v->pins, asked->pins, NULL));
-    assert(v->status.code || (!v->log.code && !worst && !found->unkept.code));
+    assert(v->status.code || (!v->log.code && !worst && !found->unkept.code && !found->unacknowledged.code));
 }

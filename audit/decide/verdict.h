@@ -12,12 +12,14 @@
  *   pins.h         what the user insists on
  *   conduct.h      what participants did wrong
  *   preconfirmed.h what became of a ledger's preconfirmations
+ *   changes.h      a ledger's changes of rules and approvers
  *   verdict.h      the decision
  *   words.h        the decision as a sentence
  *
  * The exit status is that of the first of these that applies: the run failed, or the log is false or damaged;
  * a double signature, an invalid batch, a ledger's breach or a broken preconfirmation is not acknowledged;
- * less was shown than was asked; a wrong root is not acknowledged; a preconfirmation is not kept. */
+ * less was shown than was asked; a change of a ledger's rules or approvers is not acknowledged; a wrong root
+ * is not acknowledged; a preconfirmation is not kept. */
 #ifndef DSDN_AUDIT_VERDICT_VERDICT_H
 #define DSDN_AUDIT_VERDICT_VERDICT_H
 
@@ -51,13 +53,15 @@ struct found {
     bool cosigners_checked;
     struct dsdn_error cosigned; /* the result of that */
     struct coverage coverage;
-    struct dsdn_error reexecuted; /* the result of --reexecute */
-    struct dsdn_error unkept;     /* that of --preconfirmation, which says nothing about the log */
+    struct dsdn_error reexecuted;     /* the result of --reexecute */
+    struct dsdn_error unkept;         /* that of --preconfirmation, which says nothing about the log */
+    struct dsdn_error unacknowledged; /* the status of struct changes, likewise */
 };
 
 struct verdict {
     struct dsdn_error log;    /* code 0: the log is valid, and all that was asked has been shown */
     struct dsdn_error status; /* the same, unless misconduct comes first */
+    bool is_only_changed;     /* or the log is valid, and found.unacknowledged is the status */
     bool is_only_unkept;      /* or the only thing wrong is found.unkept, which is then the status */
     bool new_fault;           /* `log` is a fault that only this decision found */
     enum assurance assurance;
@@ -76,8 +80,8 @@ int verdict_check_question(const struct asked *asked, const struct proven *sourc
                            uint64_t next, struct dsdn_error *error);
 
 /* The last step of verdict_decide, for a sample: how a command ends whose result for the log is `log`. */
-struct dsdn_error verdict_status(const struct dsdn_error *log, const struct conduct *conduct,
-                                 const struct known *known);
+struct dsdn_error verdict_status(const struct dsdn_error *log, const struct dsdn_error *unacknowledged,
+                                 const struct conduct *conduct, const struct known *known);
 
 /* Describes a root that differs from --expect-root.  `next` is the batch after the last one that was applied,
  * and `has_to` whether the user chose that end. */

@@ -54,20 +54,32 @@ void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failu
              strncmp(why, same, strlen(same)) == 0 ? why + strlen(same) : why, unless);
 }
 
-void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const char *good, const struct conduct *conduct,
-                      const struct known *known)
+/* The sentence must not begin with "valid" while a change is not acknowledged. */
+static void write_with_changes(char out[VERDICT_MAX], const struct dsdn_error *log, const char *good, const struct dsdn_error *unacknowledged)
 {
-    const struct dsdn_error status = verdict_status(log, conduct, known);
+    char about_log[VERDICT_MAX];
+    verdict_write(unacknowledged->code ? about_log : out, log->code, log, good);
+    if (!unacknowledged->code) return;
+    if (log->code)
+        (void)snprintf(out, VERDICT_MAX, "%.3300s; also, %s", about_log, unacknowledged->message);
+    else
+        (void)snprintf(out, VERDICT_MAX, "RULES CHANGED: %s; apart from that, %.3300s", unacknowledged->message, about_log);
+}
+
+void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const char *good, const struct dsdn_error *unacknowledged,
+                      const struct conduct *conduct, const struct known *known)
+{
+    const struct dsdn_error status = verdict_status(log, unacknowledged, conduct, known);
     char about_log[VERDICT_MAX], deed[512];
-    verdict_write(about_log, log->code, log, good);
+    write_with_changes(about_log, log, good, unacknowledged);
     dsdn_error_format(&status, deed, sizeof deed);
     if (status.code == DSDN_E_MISCONDUCT)
-        (void)snprintf(out, VERDICT_MAX, "%.1400s; MISCONDUCT: %s", about_log, status.message);
-    else if (status.code != log->code)
-        (void)snprintf(out, VERDICT_MAX, "FAILED: %s: %s; apart from that, %.1400s",
+        (void)snprintf(out, VERDICT_MAX, "%.3400s; MISCONDUCT: %s", about_log, status.message);
+    else if (status.code != (log->code ? log->code : unacknowledged->code))
+        (void)snprintf(out, VERDICT_MAX, "FAILED: %s: %s; apart from that, %.3400s",
                        status.code == DSDN_E_INVARIANT ? "breach" : "misconduct", deed, about_log);
-    else if (!log->code && conduct->cnt)
-        (void)snprintf(out, VERDICT_MAX, "%.1400s; %s of misconduct", about_log, COUNTED(conduct->cnt, "acknowledged case", "acknowledged cases"));
+    else if (!log->code && conduct->cnt && !conduct_worst(conduct, known))
+        (void)snprintf(out, VERDICT_MAX, "%.3400s; %s of misconduct", about_log, COUNTED(conduct->cnt, "acknowledged case", "acknowledged cases"));
     else
         memcpy(out, about_log, strlen(about_log) + 1);
 }

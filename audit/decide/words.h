@@ -5,7 +5,7 @@
 #include "audit/decide/conduct.h"
 #include "log/json.h"
 
-#define VERDICT_MAX      2048u
+#define VERDICT_MAX      4096u
 #define VERDICT_DATE_CAP 40u
 
 /* 32 bytes in hex.  The string lives until the end of the enclosing block. */
@@ -19,9 +19,10 @@ const char *verdict_date(uint64_t time_ms, char out[VERDICT_DATE_CAP]);
  * reads the report: FAILED, INCOMPLETE, INTERRUPTED or NOT CHECKED, and why. */
 void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failure, const char *good);
 
-/* verdict_sentence is verdict_write for an audit, whose result for the log is `log`.  It also tells of misconduct. */
-void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const char *good, const struct conduct *conduct,
-                      const struct known *known);
+/* verdict_sentence is verdict_write for an audit, whose result for the log is `log`.  It also tells of misconduct, and of
+ * changes of rules that are not acknowledged. */
+void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const char *good, const struct dsdn_error *unacknowledged,
+                      const struct conduct *conduct, const struct known *known);
 
 /* verdict_line adds it as the last line of a report, verdict_member as a member of the object that is open.
  */

@@ -10,7 +10,7 @@
 /* Not even --force may replace what is read: a key cannot be made again. */
 static int check_output(const struct audit_options *o, struct dsdn_error *error)
 {
-    const char *const inputs[] = {o->key, o->arguments.items[0], o->genesis, o->token_file};
+    const char *const inputs[] = {o->key, o->arguments.items[0], o->genesis, o->token_file, o->rules};
     struct stat out, in;
     bool exists = !output_is_standard(o->output) && stat(o->output, &out) == 0 && S_ISREG(out.st_mode);
     for (size_t i = 0; exists && i < sizeof inputs / sizeof *inputs; i++)
@@ -63,7 +63,7 @@ static int write_file(const struct run *run, const struct cosignature *c, struct
     struct output out;
     dsdn_text_init(&text, FILE_MAX, 0);
     dsdn_text_put(&text, line, cosignature_format(c, line));
-    if (conclusion_is_qualified(run)) {
+    if (conclusion_is_qualified(run) || run->changes.cnt) {
         dsdn_text_put(&text, "# ", 2);
         conclusion_notes(run, "\n# ", &text);
         dsdn_text_put(&text, "\n", 1);

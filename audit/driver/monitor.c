@@ -10,39 +10,61 @@
 #include "net/clock.h"
 
 #include <assert.h>
-#include <sys/stat.h>
 
 enum { RETRY_MS = 1000, PAUSE_PER_CHECK = 19 /* so invariants take at most a twentieth of the time */ };
 
 struct monitor {
-    struct stat known_file;         /* as it was last read */
     uint64_t check_at;              /* clock_ticks from which the invariants may be checked again */
     uint64_t checked_next;          /* they were last checked before this batch */
     uint64_t rooted_next;           /* run->roots is the state before this batch */
     uint64_t told_next, told_cases; /* in the last line of progress */
     uint64_t answered_ms, rollbacks;
+    struct changes told; /* the changes of rules as they were last announced; their notes are gone */
 };
 
 /* ---- when the run has caught up ---- */
 
-static bool is_unchanged(const struct stat *a, const struct stat *b)
+static void reload_lists(struct run *run)
 {
-    return a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_ctim.tv_sec == b->st_ctim.tv_sec &&
-           a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
-}
-
-static void reload_known(struct run *run)
-{
+    static const char warning[] = "dsdn-replay: warning: %s; the earlier list stays in use\n";
     const struct audit_options *o = run->options;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct stat now = {0};
-    if (!o->known || (stat(o->known, &now) == 0 && !S_ISREG(now.st_mode)))
-        return; /* a pipe can be read only once */
-    if (is_unchanged(&now, &run->monitor->known_file)) return;
-    run->monitor->known_file = now;
-    if (known_load(&run->known, o->known, &why))
-        (void)fprintf(o->err, "dsdn-replay: warning: %s; the earlier list stays in use\n", why.message);
-    conduct_review(&run->conduct, &run->known);
+    uint64_t stamp[sizeof run->known.stamp / sizeof *run->known.stamp];
+    memcpy(stamp, run->known.stamp, sizeof stamp);
+    if (known_refresh(&run->known, conduct_file(o->known), &why)) (void)fprintf(o->err, warning, why.message);
+    if (memcmp(stamp, run->known.stamp, sizeof stamp) != 0) conduct_review(&run->conduct, &run->known);
+    if (acknowledged_refresh(&run->acknowledged, &why)) (void)fprintf(o->err, warning, why.message);
+}
+
+static bool is_told(const struct changes *told, size_t i, const struct rule_change *now)
+{
+    const struct rule_change *then = i < told->cnt ? &told->list[i].is : NULL;
+    return then && dsdn_equal32(then->hash, now->hash) && then->is_in_force == now->is_in_force &&
+           then->is_acknowledged == now->is_acknowledged;
+}
+
+/* A module is announced when it is published, again with its migration, and when it is acknowledged. */
+static void tell_changes(struct run *run)
+{
+    const struct audit_options *o = run->options;
+    struct changes *told = &run->monitor->told;
+    run_read_changes(run);
+    for (size_t i = 0; i < run->changes.cnt; i++) {
+        const struct change *change = &run->changes.list[i];
+        const bool is_open = o->verify && !change->is.is_acknowledged;
+        struct dsdn_error step = DSDN_ERROR_INIT;
+        if (is_told(told, i, &change->is) || (o->quiet && !is_open)) continue;
+        if (is_open) (void)rule_change_refuse(&change->is, 0, &step); /* only its message is wanted */
+        progress_hide(&run->progress);
+        (void)fprintf(o->err, "dsdn-replay: %s%s%s%s\n", is_open ? "RULES CHANGED: " : "",
+                      change_words(change, (char[CHANGE_WORDS_CAP]){0}), o->verify ? "; " : "",
+                      is_open     ? step.message
+                      : o->verify ? "that is acknowledged"
+                                  : "");
+    }
+    changes_free(told);
+    *told = run->changes;
+    run->changes = (struct changes){0};
 }
 
 static int check_when_due(struct run *run, struct dsdn_error *error)
@@ -89,6 +111,11 @@ static void publish(struct run *run, int rc, const struct dsdn_error *failure)
         const struct misconduct *m = &run->conduct.list[i];
         s.cases[m->kind][misconduct_is_known(m, &run->known)]++;
     }
+    for (size_t i = 0; i < run->changes.cnt; i++) {
+        const struct change *change = &run->changes.list[i];
+        s.changes[change->is.kind][change->is.is_acknowledged]++;
+        if (change_time(change) > s.changed_ms) s.changed_ms = change_time(change);
+    }
     s.invariants_hold = rc != DSDN_E_INVARIANT && !*run->ledger.broken && !s.cases[MISCONDUCT_BREACH][false];
     while (conclusion_warning(run, s.warnings)) s.warnings++;
     run->options->observe(run->options->self, &s);
@@ -103,10 +130,15 @@ static void tell_progress(struct run *run)
     m->told_next = run->done.next;
     m->told_cases = run->conduct.cnt;
     progress_hide(&run->progress);
-    (void)fprintf(run->options->err, "batch %llu: %s so far, %s\n", (unsigned long long)run->done.next - 1,
-                  COUNTED(run->done.events, "event", "events"),
+    const size_t open = m->told.is_judged ? changes_open_cnt(&m->told) : 0;
+    (void)fprintf(run->options->err, "batch %llu: %s so far, %s%s%s\n",
+                  (unsigned long long)run->done.next - 1, COUNTED(run->done.events, "event", "events"),
                   run->conduct.cnt ? COUNTED(run->conduct.cnt, "case of misconduct", "cases of misconduct")
-                                   : "no problems");
+                  : open           ? ""
+                                   : "no problems",
+                  run->conduct.cnt && open ? ", " : "",
+                  open ? COUNTED(open, "unacknowledged change of rules", "unacknowledged changes of rules")
+                       : "");
 }
 
 static int idle(void *self, struct dsdn_error *error)
@@ -116,13 +148,14 @@ static int idle(void *self, struct dsdn_error *error)
     assert(run->monitor);
     if (da && da->alarm.code) return *error = da->alarm, error->code; /* the next look would replace it */
     if (!run->input.unanswered) run->monitor->answered_ms = clock_time();
-    reload_known(run);
+    reload_lists(run);
     int rc = second_pass(run, &run->input, error);
     if (!rc && run->input.votes) rc = votes_conclude(run, error);
     if (!rc) rc = findings_gather(run, error);
     if (!rc) rc = check_when_due(run, error);
     if (!rc && run->options->observe) rc = update_root(run, error);
     if (rc) return rc;
+    tell_changes(run);
     if (run->options->observe) {
         run_cover(run);
         publish(run, DSDN_OK, NULL);
@@ -175,6 +208,7 @@ int monitor_run(struct run *run, int (*work)(struct run *run, struct dsdn_error 
         *error = (struct dsdn_error)DSDN_ERROR_INIT;
     }
     if (run->options->observe) publish(run, rc, error);
+    changes_free(&monitor.told);
     run->monitor = NULL;
     return rc;
 }

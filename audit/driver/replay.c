@@ -71,7 +71,8 @@ static int prepare(struct run *run, const struct audit_options *o, struct dsdn_e
     if (!rc && o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
         rc = dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
     if (!rc && o->witness.cnt) rc = witnesses_probe(o, NULL, error);
-    if (!rc && o->known) rc = known_load(&run->known, o->known, error);
+    if (!rc) rc = known_load(&run->known, conduct_file(o->known), error);
+    if (!rc) rc = acknowledged_load(&run->acknowledged, o->rules, o->trust_approver.items, o->trust_approver.cnt, error);
     return rc ? rc : cosign_prepare(run, error);
 }
 

@@ -64,7 +64,8 @@ static int read_options(struct sample *s, struct dsdn_error *error)
     s->of = OF_DEFAULT;
     int rc = read_fraction("of", o->of, &s->of, error);
     if (!rc) rc = read_fraction("confidence", o->confidence, &s->confidence, error);
-    return rc || !o->known ? rc : known_load(&s->known, o->known, error);
+    if (!rc) rc = known_load(&s->known, conduct_file(o->known), error);
+    return rc ? rc : acknowledged_load(&s->acknowledged, o->rules, o->trust_approver.items, o->trust_approver.cnt, error);
 }
 
 static int find_range(struct sample *s, struct dsdn_error *error)
@@ -159,6 +160,15 @@ static int draw(struct sample *s, uint64_t **chosen, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* The ranges are verified in the order of the log. */
+static int keep_migrations(struct sample *s, const struct ledger_checks *found, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint64_t i = 0; !rc && i < found->at.cnt; i++)
+        if (found->notes[i].kind >= NOTE_MIGRATION) rc = ledger_checks_add(&s->migrations, &found->notes[i], error);
+    return rc;
+}
+
 int sample_verify(struct sample *s, struct sampled *span, bool is_drawn, struct dsdn_error *error)
 {
     const size_t number = sample_range_of(s, span->first);
@@ -180,6 +190,7 @@ int sample_verify(struct sample *s, struct sampled *span, bool is_drawn, struct 
         span->result = !rc ? SAMPLE_PASSED : is_false_or_damaged(rc) ? SAMPLE_FAILED : SAMPLE_INCOMPLETE;
     }
     if (!rc && is_drawn) s->batches += range.done.next - range.done.first, s->events += range.done.events;
+    if (!rc && is_drawn) rc = keep_migrations(s, &range.done.ledger, error);
     range_free(&range);
     return rc;
 }
@@ -232,13 +243,17 @@ int sample_audit(const struct audit_options *options, struct dsdn_error *error)
     }
     if (rc == DSDN_E_INTERRUPTED) dsdn_fail(error, rc, "interrupted; nothing was saved, so run the command again");
     error->code = rc;
+    changes_add_notes(&s->changes, &s->migrations);
     int printed = sample_report(s, error, &late);
-    *error = verdict_status(error, &s->conduct, &s->known);
+    *error = verdict_status(error, &s->changes.status, &s->conduct, &s->known);
     rc = error->code;
     if (printed && !rc) rc = printed, *error = late;
     input_close(&s->input);
     range_free(&s->tail);
     known_free(&s->known);
+    acknowledged_free(&s->acknowledged);
+    changes_free(&s->changes);
+    ledger_checks_free(&s->migrations);
     conduct_free(&s->conduct);
     conduct_free(&s->disputes);
     conduct_free(&s->unlisted);

@@ -40,6 +40,9 @@ struct sample {
     uint64_t batches, events;     /* verified, including the tail */
     struct subject subject;       /* empty if no ranges were drawn */
 
+    struct acknowledged acknowledged;
+    struct changes changes;          /* up to the state after the tail */
+    struct ledger_checks migrations; /* their notes from the drawn ranges */
     struct known known;
     struct conduct conduct;
     struct conduct disputes;  /* what validators did wrong if the sequencer is right */

@@ -127,7 +127,7 @@ static void put_bound(struct dsdn_text *t, const struct sample *s)
 
 static void put_json(struct dsdn_text *t, const struct sample *s, const struct dsdn_error *log, const char *verdict)
 {
-    const struct dsdn_error status = verdict_status(log, &s->conduct, &s->known);
+    const struct dsdn_error status = verdict_status(log, &s->changes.status, &s->conduct, &s->known);
     dsdn_text_open(t, '{');
     member_bool(t, "ok", !status.code);
     member_bool(t, "complete", false);
@@ -136,6 +136,7 @@ static void put_json(struct dsdn_text *t, const struct sample *s, const struct d
     subject_members(&s->subject, t);
     if (member_key(t, "sample", s->ranges)) put_sample(t, s);
     if (member_key(t, "bound", !log->code)) put_bound(t, s);
+    changes_member(&s->changes, t);
     conduct_member(t, &s->conduct, &s->known);
     dsdn_text_member_string(t, "not_proven", not_proven);
     dsdn_text_key(t, "seconds");
@@ -155,16 +156,19 @@ int sample_report(const struct sample *s, const struct dsdn_error *log, struct d
     if (rc == DSDN_E_USAGE && !o->json) return DSDN_OK;
     if (!rc) good_verdict(s, good, sizeof good);
     subject_add_clause(&s->subject, good, sizeof good);
+    changes_clause(&s->changes, good, sizeof good);
     if (s->input.untouched)
         verdict_write(verdict, DSDN_E_IO, log, good);
     else
-        verdict_sentence(verdict, log, good, &s->conduct, &s->known);
+        verdict_sentence(verdict, log, good, &s->changes.status, &s->conduct, &s->known);
+    if (rc) changes_clause(&s->changes, verdict, sizeof verdict);
     if (rc) subject_add_clause(&s->subject, verdict, sizeof verdict);
     dsdn_text_init(&text, REPORT_MAX, 0);
     if (o->json) {
         put_json(&text, s, log, verdict);
     } else {
         if (s->ranges) put_lines(&text, s, rc);
+        changes_lines(&s->changes, &text);
         conduct_lines(&text, &s->conduct, &s->known, o->verbose);
         dsdn_text_format(&text, "%-13s %s\n", "verdict:", verdict);
     }

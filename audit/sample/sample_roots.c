@@ -132,9 +132,11 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
 {
     char path[DSDN_CHECKPOINT_PATH + 64];
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct range_request request = {.checkpoint = path, .first = sequence + 1, .end = s->end, .is_last = true};
+    struct range_request request = {.checkpoint = path, .first = sequence + 1, .end = s->end, .is_last = true,
+                                    .changes = &s->changes, .accepted = &s->acknowledged};
     bool other = false;
     sample_checkpoint(s, sequence, path);
+    changes_free(&s->changes);
     range_free(&s->tail);
     int rc = range_verify(&s->input, s->options, &request, &s->tail, &why);
     *declared = false;

@@ -7,7 +7,7 @@
 #include "log/sign.h"
 
 #define SHARD_FORMAT    1u
-#define SHARD_REVISION  4u    /* raise it whenever a task that applies batches finds something new */
+#define SHARD_REVISION  5u    /* raise it whenever a task that applies batches finds something new */
 #define SHARD_TASKS_MAX 1000u /* Slurm's default limit for an array */
 #define SHARD_PATH      4096u
 #define SHARD_DIR_MAX   4000u

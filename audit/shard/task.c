@@ -154,7 +154,8 @@ static int run_checkpoints(struct worker *w, struct input *input, struct dsdn_er
     struct range *range = &w->result.range;
     bool last = w->number + 1 == w->plan->task_cnt, resumed = range->started;
     task_path(w->plan, w->number, "state", state);
-    struct range_request request = {resumed ? state : w->task->checkpoint, range->done.next, w->task->end, last ? state : NULL, state, NULL, false};
+    struct range_request request = {.checkpoint = resumed ? state : w->task->checkpoint, .first = range->done.next, .end = w->task->end,
+                                    .save = last ? state : NULL, .save_interrupted = state};
     int rc = range_verify(input, &w->options, &request, range, error);
     if (rc == DSDN_E_NO_SPACE) return rc;
     if (rc && rc != DSDN_E_INTERRUPTED && resumed && range->done.next == request.first) { /* the saved state is unusable */

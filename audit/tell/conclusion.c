@@ -152,7 +152,8 @@ static void describe_success(const struct run *run, char out[VERDICT_MAX])
     subject_add_clause(&run->subject, out, VERDICT_MAX);
     add_confirmations(run, out);
     add_period_end(run, out);
-    modules_clause(run->session.engine, &run->done.ledger, out, VERDICT_MAX);
+    modules_clause(run->session.engine, out, VERDICT_MAX);
+    changes_clause(&run->changes, out, VERDICT_MAX);
     if (*run->ledger.broken)
         add(out,
             "; the last state breaks the invariant \"%s\", which may not show further breaches until it holds again",
@@ -187,7 +188,8 @@ const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
     if (run->input.untouched)
         verdict_write(out, DSDN_E_IO, &run->verdict.log, good);
     else
-        verdict_sentence(out, &run->verdict.log, good, &run->conduct, &run->known);
+        verdict_sentence(out, &run->verdict.log, good, &run->changes.status, &run->conduct, &run->known);
+    if (run->verdict.log.code) changes_clause(&run->changes, out, VERDICT_MAX);
     if (run->verdict.log.code) subject_add_clause(&run->subject, out, VERDICT_MAX);
     if (run->verdict.is_only_unkept) describe_unkept(run, out);
     return out;

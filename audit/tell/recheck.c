@@ -104,6 +104,9 @@ const char *recheck_command(const struct run *run, char out[RECHECK_MAX])
     add_option(l, "--cosigners", file_name(o->cosigners));
     add_option(l, "--cosignatures", file_name(o->cosignatures));
     add_option(l, "--known", file_name(o->known));
+    add_option(l, "--rules", file_name(o->rules));
+    for (uint32_t i = 0; i < o->trust_approver.cnt; i++)
+        add_option(l, "--trust-approver", o->trust_approver.items[i]);
     add_option(l, "--preconfirmation", file_name(o->preconfirmation));
     if (o->allow_rejected) shell_line_add(l, "--allow-rejected");
     add_option(l, "--require", o->require);

@@ -369,6 +369,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     }
     dsdn_text_close(t, ']');
     modules_members(run->session.engine, &run->input.genesis, &run->done.ledger, t);
+    changes_member(&run->changes, t);
     put_invariants(t, run);
     put_findings(t, run);
     if (run->input.votes) votes_member(t, run->input.votes);
@@ -613,6 +614,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                          "verified:", COUNTED(run->done.signatures, "signature", "signatures"),
                          COUNTED(run->done.attestations, "declared root", "declared roots"));
     modules_lines(run->session.engine, &run->input.genesis, &run->done.ledger, t);
+    changes_lines(&run->changes, t);
     lines_invariants(t, run);
     if (run->input.votes) votes_lines(t, run->input.votes);
     if (run->preconfirmed.cnt) preconfirmed_lines(t, &run->preconfirmed, run->options->verbose);

@@ -7,7 +7,7 @@
 
 #include "audit/check/run.h"
 
-enum { SUMMARY_MAX = 4096 };
+enum { SUMMARY_MAX = 8192 };
 
 static const struct outcome {
     const char *colour, *title, *means;
@@ -35,6 +35,7 @@ static struct outcome outcome_of(const struct run *run)
 {
     const int row = row_of(run, run->verdict.status.code);
     if (row == 2 && run->verdict.is_only_unkept) return (struct outcome){"amber", "Pending", NULL};
+    if (row == 6 && run->verdict.is_only_changed) return (struct outcome){"amber", "Rules changed", NULL};
     if (row) return outcomes[row];
     if (run->verdict.assurance < ASSURANCE_AUTHORISED) return outcomes[2];
     if (run->conduct.cnt) return outcomes[7];
@@ -77,6 +78,8 @@ static const char *success(const struct run *run)
     if (run->verdict.assurance == ASSURANCE_INCLUDED)
         return "The records carry the right signatures, and the network has published them. The check does not "
                "show that they are complete.";
+    if (run->changes.cnt)
+        return "The records are the ones that the network published, complete and in their order.";
     return "The records are the ones that the network published: none was changed, reordered or left out.";
 }
 
@@ -84,8 +87,8 @@ static const char *success(const struct run *run)
 static const char *misconduct(const struct run *run)
 {
     const int status = run->verdict.status.code;
-    if (status == run->verdict.log.code || run->verdict.is_only_unkept)
-        return !run->verdict.log.code && run->conduct.cnt
+    if (status == run->verdict.log.code || run->verdict.is_only_unkept || run->verdict.is_only_changed)
+        return !run->verdict.log.code && run->conduct.cnt && !conduct_worst(&run->conduct, &run->known)
                    ? "Rules were broken, but the auditor has acknowledged each case."
                    : NULL;
     if (status == DSDN_E_MISCONDUCT)
@@ -142,6 +145,7 @@ void conclusion_paragraph(const struct run *run, struct dsdn_text *text)
                          subject_words(&run->subject, (char[SUBJECT_CAP]){0}));
     say(text, preconfirmations(&run->preconfirmed));
     say(text, misconduct(run));
+    changes_paragraph(&run->changes, text);
     if (is_valid)
         say(text, success(run));
     else

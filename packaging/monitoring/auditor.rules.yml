@@ -15,6 +15,10 @@ groups:
         expr: dsdn_auditor_misconduct{known="false",kind!~"wrong_root|breach"} > 0
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} found a case of {{ $labels.kind }}", runbook: "reference/continuous-audits.md#alerts"}
+      - alert: DsdnRulesChanged
+        expr: dsdn_auditor_rule_changes{acknowledged="false"} > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} found a change of the ledger's {{ $labels.kind }} that is not acknowledged", runbook: "reference/continuous-audits.md#alerts"}
       - alert: DsdnWrongRoot
         expr: dsdn_auditor_misconduct{known="false",kind="wrong_root"} > 0
         labels: {severity: ticket}

@@ -19,6 +19,9 @@ tests:
       - {series: 'dsdn_auditor_invariants_hold{instance="minted"}', values: "0x400"}
       - {series: 'dsdn_auditor_misconduct{instance="twice",kind="double_signature",known="false"}', values: "1x400"}
       - {series: 'dsdn_auditor_misconduct{instance="root",kind="wrong_root",known="false"}', values: "1x400"}
+      - {series: 'dsdn_auditor_rule_changes{instance="well",kind="module",acknowledged="true"}', values: "1x400"}
+      - {series: 'dsdn_auditor_rule_changes{instance="well",kind="module",acknowledged="false"}', values: "0x400"}
+      - {series: 'dsdn_auditor_rule_changes{instance="upgraded",kind="module",acknowledged="false"}', values: "1x400"}
       - {series: 'up{job="dsdn-auditor",instance="down"}', values: "0x400"}
       - {series: 'dsdn_auditor_source_timestamp_seconds{instance="cut-off"}', values: "0x400"}
       - {series: 'dsdn_auditor_source_timestamp_seconds{instance="stuck"}', values: "0+60x400"}
@@ -33,6 +36,7 @@ tests:
           - {labels: '{alertname="DsdnInvariantBroken", instance="minted"}', value: 1}
           - {labels: '{alertname="DsdnSignerMisconduct", instance="twice"}', value: 1}
           - {labels: '{alertname="DsdnWrongRoot", instance="root"}', value: 1}
+          - {labels: '{alertname="DsdnRulesChanged", instance="upgraded"}', value: 1}
           - {labels: '{alertname="DsdnAuditorDown", instance="down"}', value: 1}
           - {labels: '{alertname="DsdnAuditorStale", instance="cut-off"}', value: 1}
           - {labels: '{alertname="DsdnAuditorStale", instance="stuck"}', value: 1}

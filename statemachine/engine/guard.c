@@ -3,6 +3,7 @@
 #include "log/typed.h"
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/engine/meter.h"
+#include "statemachine/engine/migrated.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +19,8 @@ int dsdn_guard_prepare(struct dsdn_engine *e, const struct dsdn_prepared *batch,
     dsdn_undo_attach(&e->state, &guard->log);
     guard->faults.len = 0;
     guard->fuel_owed = 0;
+    if (version != dsdn_head(&e->state)->version)
+        memset(guard->migrated_rows, 0, sizeof guard->migrated_rows);
     guard->is_strict = dsdn_is_strict(e->catalogue, version);
     guard->print = e->print;
     guard->print_self = e->print_self;
@@ -94,14 +97,28 @@ dsdn_outcome dsdn_guard_check(struct dsdn_context *c, const char *name, dsdn_out
     return breach ? fail_unbalanced(c, name, breach) : outcome;
 }
 
+static void count_migrated_rows(struct dsdn_guard *guard)
+{
+    size_t cnt;
+    const struct dsdn_write *writes = dsdn_undo_writes(&guard->log, &cnt);
+    for (size_t i = 0; i < cnt; i++) guard->migrated_rows[writes[i].table->number] += writes[i].is_first;
+}
+
+const uint64_t *dsdn_migrated_rows(const struct dsdn_state *s)
+{
+    return s->undo ? dsdn_guard_of(s)->migrated_rows : NULL;
+}
+
 void dsdn_guard_end(struct dsdn_context *c, dsdn_outcome outcome)
 {
-    const struct dsdn_guard *guard = dsdn_guard_of(c->state);
+    struct dsdn_guard *guard = dsdn_guard_of(c->state);
     if (!guard) return;
-    if (will_undo(guard, outcome))
+    if (will_undo(guard, outcome)) {
         dsdn_guard_roll_back(c);
-    else
-        dsdn_undo_commit(c->state);
+        return;
+    }
+    if (guard->step.kind == DSDN_STEP_SCHEDULE) count_migrated_rows(guard);
+    dsdn_undo_commit(c->state);
 }
 
 const struct dsdn_rule_fault *dsdn_rule_failure(const struct dsdn_state *s, const struct dsdn_step *step)

@@ -23,6 +23,7 @@ struct dsdn_guard {
     uint64_t fuel_owed, fuel_bundle; /* the transaction is known by its bundle_ordinal */
     struct dsdn_ledger_books books;
     struct dsdn_buffer terms; /* for dsdn_ledger_books_reconcile */
+    uint64_t migrated_rows[DSDN_STATE_TABLES_MAX];
     struct dsdn_meter {
         uint64_t rule, batch;
         struct dsdn_buffer counters;

@@ -50,7 +50,7 @@ static void expect(int code, enum assurance assurance, const char *part, int lin
     if (asked.expected_root) asked.pins |= PIN_SET(PIN_ROOT);
     if (asked.validators) asked.pins |= PIN_SET(PIN_VALIDATORS);
     verdict_decide(&asked, &source, &found, &verdict);
-    verdict_sentence(sentence, &verdict.log, "valid", &conduct, &known);
+    verdict_sentence(sentence, &verdict.log, "valid", &found.unacknowledged, &conduct, &known);
     sentence[strlen(sentence)] = '.';
     if (verdict.status.code != code || verdict.assurance != assurance || !strstr(sentence, part))
         fail_msg("line %d: %s, %s: %s", line, dsdn_error_name(verdict.status.code),
@@ -356,6 +356,28 @@ static void the_gravest_finding_gives_the_status(void **state)
     FAILS(CHAIN, NONE, "FAILED: false", found.reexecuted.code = DSDN_E_PROOF, fault(DSDN_E_CHAIN));
 }
 
+static void rules_change(void)
+{
+    (void)dsdn_fail(&found.unacknowledged, DSDN_E_INCOMPLETE, "new rules");
+}
+
+/* `cosign` signs with the status MISCONDUCT, so that must not hide them. */
+static void new_rules_come_after_faults_and_before_a_wrong_root(void **state)
+{
+    (void)state;
+    FAILS(INCOMPLETE, CANONICAL, "RULES CHANGED: new rules; apart from that, valid.", rules_change());
+    assert_true(verdict.is_only_changed && !verdict.log.code);
+    FAILS(INCOMPLETE, CANONICAL, "apart from that, valid.", rules_change(), misconduct(DSDN_E_MISCONDUCT));
+    FAILS(INCOMPLETE, CANONICAL, "RULES CHANGED", rules_change(), found.unkept.code = DSDN_E_AGAIN);
+    assert_false(verdict.is_only_unkept);
+    FAILS(INCOMPLETE, CANONICAL, "before --to; also, new rules.", rules_change(), ends_before_to());
+    assert_false(verdict.is_only_changed);
+    FAILS(EQUIVOCATION, CANONICAL, "apart from that, RULES CHANGED", rules_change(),
+          misconduct(DSDN_E_EQUIVOCATION));
+    assert_false(verdict.is_only_changed);
+    FAILS(CHAIN, NONE, "FAILED: false", rules_change(), fault(DSDN_E_CHAIN));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +393,7 @@ int main(void)
         cmocka_unit_test(less_than_was_asked_is_incomplete),
         cmocka_unit_test(an_open_claim_is_never_passed_over),
         cmocka_unit_test(the_gravest_finding_gives_the_status),
+        cmocka_unit_test(new_rules_come_after_faults_and_before_a_wrong_root),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

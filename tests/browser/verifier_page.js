@@ -1,6 +1,6 @@
 // Opens the verifier's page in Chromium.  As a program, it audits a URL there and prints what the page says.
 //
-//     node verifier_page.js DIST URL GENESIS_HASH
+//     node verifier_page.js DIST URL GENESIS_HASH [ACCEPTED_RULES]
 'use strict';
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -82,4 +82,5 @@ const altered = (name, change) => fs.readFileSync(name, 'utf8').replace(/(?<=id=
 });
 
 module.exports = {withVerifierPage, start, result, audit, drop, replay, verified, showsStatus, openCapsule, altered};
-if (require.main === module) void withVerifierPage(process.argv[2], async (page) => console.log(await audit(page, {url: process.argv[3], genesis: process.argv[4]})));
+const [dist, url, genesis, rules = ''] = process.argv.slice(2);
+if (require.main === module) void withVerifierPage(dist, async (page) => console.log(await audit(page, {url, genesis, rules})));

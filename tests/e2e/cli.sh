@@ -171,6 +171,12 @@ is_refusal_of_deploy() { # STATUS COMMAND...
     [ "$1" = 1 ] || grep -q "have changed" err || ! grep -q "Scheduling workload" err
 }
 
+# acknowledge AUDIT...: that audit finds the log valid, and ends with 6 for a ledger's changes of rules.  Adds their hashes to rules.txt.
+acknowledge() {
+    ends 6 "$@" --json
+    jq -er 'select(.valid and .title == "Rules changed") | .rule_changes.changes[].hash' out >>rules.txt || fail "the rules have not changed: $*"
+}
+
 # succeeds COMMAND...: its output is shown only when it fails.
 succeeds() {
     "$@" >log 2>&1 && return

@@ -361,7 +361,7 @@ run 6 inspect "${audit[@]:1}" --witness "$stopped" --from seq:3
 run 0 "${audit[@]}" --witness "$stopped" --witness "$url" --from seq:3
 
 # ---- the command of the daily audit's unit ----
-mkdir -p credentials lib/dsdn-audit && cp genesis.json credentials/genesis && cp token.read credentials/token && echo >credentials/known
+mkdir -p credentials lib/dsdn-audit && cp genesis.json credentials/genesis && cp token.read credentials/token && echo | tee credentials/known >credentials/rules
 daily() { # STATUS WITNESS
     local line words
     line=$(sed -n '/^ExecStart=/,/[^\\]$/{s/^ExecStart=dsdn-replay//; s/%d/credentials/g; s/%S/lib/g; s/\\$//; p}' "$tests_folder/../packaging/systemd/dsdn-audit.service")

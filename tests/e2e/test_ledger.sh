@@ -148,7 +148,8 @@ ends 0 send LoanRenewed A
 crash
 refuses 6 "ends at rules 1" "${sequencer[@]}" --data data --catalogue v1.so
 
-ends 0 dsdn-replay --verify "$da" --genesis genesis.json --catalogue v2.so --require canonical
+acknowledge dsdn-replay --verify "$da" --genesis genesis.json --catalogue v2.so
+ends 0 dsdn-replay --verify "$da" --genesis genesis.json --catalogue v2.so --require canonical --rules rules.txt
 refuses 6 "ends at rules 1" dsdn-replay --verify "$da" --genesis genesis.json --catalogue v1.so
 refuses 6 "pass its module" dsdn-replay --verify "$da" --genesis genesis.json
 ends 0 dsdn-replay fixture extract data --require authorised --from "seq:$rejected" --to "seq:$rejected" -o incident --catalogue v2.so

@@ -42,10 +42,13 @@ for build in "${builds[@]}"; do
     first=$("$tests_folder/e2e/market/build" "$bin" "$build" 1) && second=$("$tests_folder/e2e/market/build" "$bin" "$build" 2) || exit 1
     succeeds ledger_log "$build.dsdn" "$seed" 100000 8 "$first" "$second"
     succeeds ledger_log "short-$build.dsdn" "$seed" 5000 8 "$first" "$second"
-    replay --verify --json --require authorised >"$build.report"
+    given=()
+    [ "$build" != native ] || given=(--catalogue native-2.so)
+    acknowledge dsdn-replay --verify "short-$build.dsdn" --require authorised "${given[@]}"
+    replay --verify --json --require authorised --rules rules.txt >"$build.report"
     jq '{events, rejected, invariants, root: .roles.market}' "$build.report" >"$build.summary"
     outcomes >"$build.outcomes"
-    replay statement --require authorised --account "$(head -1 "$build.outcomes" | jq -r .author)" --format csv | without_ids >"$build.statement"
+    replay statement --require authorised --rules rules.txt --account "$(head -1 "$build.outcomes" | jq -r .author)" --format csv | without_ids >"$build.statement"
     # The last cell names the build's own module, file and root.
     says "expect-root $(jq -r .root "$build.report")" "$build.statement"
     sed -i '$s/; rules 2, module .*//' "$build.statement"
@@ -74,13 +77,13 @@ untimed() { jq 'del(.seconds, .events_per_second, .peak_rss_bytes, .apply_cpu_se
 succeeds archive_cut short-c.dsdn short-forged.dsdn 0 0 2
 succeeds ledger_log short-mixed.dsdn "$seed" 5000 8 c-1.wasm "${builds[-1]}-2.wasm"
 for log in "${builds[@]}" mixed forged; do
-    dsdn-replay --verify "short-$log.dsdn" --require authorised --json 2>err | untimed >"$log.expected"
-    node "$tests_folder/tools/verify_in_node.mjs" "$dist" "short-$log.dsdn" | untimed >"$log.browser"
+    dsdn-replay --verify "short-$log.dsdn" --require authorised --rules rules.txt --json 2>err | untimed >"$log.expected"
+    node "$tests_folder/tools/verify_in_node.mjs" "$dist" "short-$log.dsdn" rules.txt | untimed >"$log.browser"
     same "$log.expected" "$log.browser"
 done
 for log in "${builds[@]:1}" mixed; do says '"ok": true' "$log.browser"; done
 says '"SIGNATURE"' forged.browser
 says '"CATALOGUE"' native.browser
-ends 0 dsdn-replay capsule short-c.dsdn --require authorised -o c.html
+ends 0 dsdn-replay capsule short-c.dsdn --require authorised --rules rules.txt -o c.html
 refuses 1 "needs --catalogue" dsdn-replay capsule short-native.dsdn -o native.html
 exit $failed

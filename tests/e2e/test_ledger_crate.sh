@@ -114,7 +114,8 @@ until_says "ready at" sequencer.log
 echo '{"type": "TicketIssued", "payload": {"seat": 7, "valid_s": 3600}}' >issue.json
 refuses 3 NOT_AUTHORISED dsdn send issue.json --coordinator "$sequencer" --key sequencer.key
 ends 0 dsdn send issue.json --coordinator "$sequencer" --key founder.key
-ends 0 dsdn-replay --verify "$sequencer" --genesis genesis.json
+acknowledge dsdn-replay --verify "$sequencer" --genesis genesis.json
+ends 0 dsdn-replay --verify "$sequencer" --genesis genesis.json --rules rules.txt
 says "rules 2"
 
 for use in "founder()/Address::from_hex(\"$bank\")" "Administrator::get(c.author).is_some()/c.author.0 == { const B: Address = Address::from_hex(\"$bank\"); B.0 }"; do

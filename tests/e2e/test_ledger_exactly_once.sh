@@ -203,7 +203,8 @@ until_answers $sequencer "transaction/$(jq -rs 'max_by(.sequence).transaction' p
 # ---- the audit
 until_answers $sequencer metrics 'ability="serve_history"} 1'
 echo "$(preconfirmations) preconfirmations"
-ends 0 dsdn-replay --verify "${address[$sequencer]}" --genesis genesis.json --catalogue v2.so --require canonical --preconfirmation preconfirmations.ndjson --allow-rejected
+acknowledge dsdn-replay --verify "${address[$sequencer]}" --genesis genesis.json --catalogue v2.so
+ends 0 dsdn-replay --verify "${address[$sequencer]}" --genesis genesis.json --catalogue v2.so --require canonical --preconfirmation preconfirmations.ndjson --allow-rejected --rules rules.txt
 ends 0 dsdn-replay inspect "$da" --genesis genesis.json --token-file token.read --catalogue v2.so --format ndjson
 mv out audit.ndjson
 timeout $((3 * patience)) python3 "$payers/judge.py" "$shell_payments" "$forced" "${address[$sequencer]}" "${address[$standby]}" || fail "the audit disagrees"

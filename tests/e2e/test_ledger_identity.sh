@@ -70,10 +70,11 @@ stop
 start v2.so --upgrade
 lend D
 stop
-verify 0 v2.so
+acknowledge dsdn-replay --verify data --require authorised --catalogue v2.so
+verify 0 v2.so --rules rules.txt
 says "1: native $identity"
 verify 0 v2.so --to seq:1
-verify 6 fine2.so
+verify 6 fine2.so --rules rules.txt
 verify 6 fine2.so --to seq:1
 refuses 6 "the ledger's rules 2" dsdn-replay query data --table loan --catalogue fine2.so
 refuses 6 "the ledger's rules 2" "${serve[@]}" --catalogue fine2.so

@@ -188,7 +188,8 @@ start --upgrade
 await is_upgraded || fail "an old breach prevents an upgrade"
 send 0 "$(joined 10)"
 has_alert invariants && ! has_alert books || fail "the alerts after an upgrade"
-ends 0 replay --verify "$data" --genesis "$data.json" --known known
+acknowledge replay --verify "$data" --genesis "$data.json" --known known
+ends 0 replay --verify "$data" --genesis "$data.json" --known known --rules rules.txt
 says 'the last state breaks the invariant "luck"'
 
 dsdn-replay --verify "$data" --catalogue "$module" --follow --require authorised --known known --events-out followed --json >followed.json 2>follow.log &
@@ -255,14 +256,15 @@ if can_run "WebAssembly rules" wasi; then
 
     # ---- the new rules have four decimals, and earlier amounts keep two
     closed=$batch
+    sha256sum next.wasm >rules.txt
     send 0 "$(paid 5 6 1)"
     ends 0 replay statement "$data" --genesis "$data.json" --account 5 --to "seq:$closed" --format json
     holds '.closing_balance.balance == "10.00" and (.warnings | map(select(test("decimals"))) == [])'
     ends 0 replay report "$data" --genesis "$data.json" --to "seq:$closed" --json
     holds '.books.decimals == 2'
-    ends 0 replay statement "$data" --genesis "$data.json" --account 5 --format json
+    ends 0 replay statement "$data" --genesis "$data.json" --account 5 --format json --rules rules.txt
     holds '[.movements[0, -1].amount] == ["10.00", "-0.0001"] and (.warnings | any(test("decimals")))'
-    ends 0 replay export "$data" --genesis "$data.json" --format sqlite -o upgraded.db
+    ends 0 replay export "$data" --genesis "$data.json" --format sqlite -o upgraded.db --rules rules.txt
     ends 0 python3 -c 'import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute(sys.argv[2]))' upgraded.db \
         "SELECT amount, decimals, warnings LIKE '%decimals%' FROM movements, verdict WHERE to_key = 6 ORDER BY id"
     says "(10.0, 2, 1) (0.0008, 4, 1) (0.0001, 4, 1)" # the second is the migration's

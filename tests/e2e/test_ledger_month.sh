@@ -53,6 +53,7 @@ wasm moved -DRULES=2
 pad v2.wasm
 succeeds cc -shared -fPIC -I"$library" -I"$root" -I"$bin/../include" "$library/library.c" -o v1.so
 ends 0 dsdn key reader.key
+sha256sum v[23].wasm moved.wasm >rules.txt
 
 start_devnet --age 32d --time-step 1800000 --first-blocks 3 --blocks submit --keep-for 169h
 truncate -s 31 days_ago
@@ -64,7 +65,7 @@ send a BookLent A
 first=$sequence
 dsdn-replay inspect a --require authorised --follow --where 'outcome == OK' >inspected 2>inspect.log &
 pid[inspect]=$!
-dsdn-replay --verify a --require authorised --follow --to seq:7 &>follow.log &
+dsdn-replay --verify a --rules rules.txt --require authorised --follow --to seq:7 &>follow.log &
 pid[follow]=$!
 if can_run "the mirror" postgres; then
     LD_PRELOAD='' postgres_init -c fsync=off
@@ -120,21 +121,21 @@ await has_month || fail "days are missing"
 unset LD_PRELOAD
 rm days_ago
 ledger=${address[a]} loans="A:5:2 C:6:0 D:7:4"
-ends 0 dsdn-replay --verify "$ledger" --genesis genesis.json --json
+ends 0 dsdn-replay --verify "$ledger" --rules rules.txt --genesis genesis.json --json
 is .assurance canonical
 is '[.rules[].identity] | join(" ")' "$(sha256sum v[123].wasm | cut -c-64 | xargs)"
 dist=$bin/../verifier/dist
 if can_run "the browser verifier" browser "$dist/verifier.html"; then # the log may grow meanwhile
-    ends 0 node "$dist/verify.js" "$ledger" --genesis genesis.json --json
+    ends 0 node "$dist/verify.js" "$ledger" --rules rules.txt --genesis genesis.json --json
     cp out verified.json
-    ends 0 dsdn-replay --verify "$ledger" --to "seq:$(jq .last_seq out)" --expect-root "$(jq -r .root out)"
-    ends 0 node "$tests_folder/browser/verifier_page.js" "$dist" "$ledger" "$(jq -r .genesis verified.json)"
+    ends 0 dsdn-replay --verify "$ledger" --rules rules.txt --to "seq:$(jq .last_seq out)" --expect-root "$(jq -r .root out)"
+    ends 0 node "$tests_folder/browser/verifier_page.js" "$dist" "$ledger" "$(jq -r .genesis verified.json)" "$(<rules.txt)"
     [[ $(<out) =~ ^Valid.*atches\ 0\ to\ ([0-9]+).*State\ root(.{64})Assurancecanonical ]] || fail "the page says: $(cat out)"
-    ends 0 dsdn-replay --verify "$ledger" --to "seq:${BASH_REMATCH[1]:-}" --expect-root "${BASH_REMATCH[2]:-}"
+    ends 0 dsdn-replay --verify "$ledger" --rules rules.txt --to "seq:${BASH_REMATCH[1]:-}" --expect-root "${BASH_REMATCH[2]:-}"
 fi
 ends 0 dsdn-replay query "$ledger" --table head --format ndjson
 is .authority_epoch 1
-for _ in new saved; do ends 0 dsdn-replay --verify "$ledger" --genesis genesis.json --state audit; done
+for _ in new saved; do ends 0 dsdn-replay --verify "$ledger" --rules rules.txt --genesis genesis.json --state audit; done
 ends 0 dsdn-replay record "$ledger" -o all.dsdn
 for source in "$ledger" a all.dsdn; do has_loans "$loans" "$source"; done
 has_loans A:0:0 a --at "seq:$first"
@@ -142,7 +143,7 @@ ends 0 dsdn-replay why "$ledger" --table loan --key A
 says LoanRenewed
 stop a
 
-ends 0 dsdn-replay --verify all.dsdn --genesis genesis.json --json
+ends 0 dsdn-replay --verify all.dsdn --rules rules.txt --genesis genesis.json --json
 state=$(jq -r .root out)
 succeeds dsdn-replay - --expect-root "$state" < <(cat all.dsdn)
 has_loans "$loans" <(cat all.dsdn)
@@ -154,9 +155,9 @@ for at in $first $renewal; do
     ends 0 dsdn-replay "rest$at.dsdn" --from "checkpoint:checkpoints/$at.checkpoint" --expect-root "$state"
     has_loans "$loans" "rest$at.dsdn" --from "checkpoint:checkpoints/$at.checkpoint"
 done
-ends 0 dsdn-replay --verify all.dsdn --genesis genesis.json --checkpoints checkpoints -j 2 --expect-root "$state"
-ends 0 dsdn-replay --verify a/days -j 2 --genesis genesis.json
-ends 0 dsdn-replay export all.dsdn --genesis genesis.json --format sqlite -o all.sqlite
+ends 0 dsdn-replay --verify all.dsdn --rules rules.txt --genesis genesis.json --checkpoints checkpoints -j 2 --expect-root "$state"
+ends 0 dsdn-replay --verify a/days --rules rules.txt -j 2 --genesis genesis.json
+ends 0 dsdn-replay export all.dsdn --rules rules.txt --genesis genesis.json --format sqlite -o all.sqlite
 says renewer all.sqlite
 ends 0 dsdn-replay fixture extract all.dsdn --from "seq:$first" --to "seq:$renewal" -o incident
 ends 0 dsdn-replay fixture check incident
@@ -177,9 +178,9 @@ catalogue=v2.wasm cannot_start "rows of batch" a --upgrade
 catalogue=moved.wasm
 start a --upgrade
 send a LoanRenewed A
-for past in v1.so moved.wasm; do ends 0 dsdn-replay --verify "$ledger" --genesis genesis.json --catalogue $past; done
+for past in v1.so moved.wasm; do ends 0 dsdn-replay --verify "$ledger" --rules rules.txt --genesis genesis.json --catalogue $past; done
 stop a
-ends 0 dsdn-replay --verify a --genesis genesis.json --json
+ends 0 dsdn-replay --verify a --rules rules.txt --genesis genesis.json --json
 is '[.rules[].kind] | join(" ")' "native webassembly"
 has_loans "A:5:1 B:5:0 C:5:0 D:5:0" a
 

@@ -38,7 +38,8 @@ start a --idle 3600000 --upgrade
 asks kept
 until_answers a status '"kept":4,"lapsed":0'
 until_answers a metrics 'ability="serve_history"} 1'
-ends 0 dsdn-replay --verify "${address[a]}" --genesis genesis.json --catalogue v2.so --preconfirmation preconfirmations.json --allow-rejected
+acknowledge dsdn-replay --verify "${address[a]}" --genesis genesis.json --catalogue v2.so
+ends 0 dsdn-replay --verify "${address[a]}" --genesis genesis.json --catalogue v2.so --preconfirmation preconfirmations.json --allow-rejected --rules rules.txt
 stop a
 start_alone --delay 300
 asks both_lines

@@ -27,7 +27,7 @@ stop a
 catalogue=v2.wasm start a --upgrade --idle 100
 until_answers b schema Visited
 pass_period window a b
-ends 6 dsdn-replay --verify "$da" --genesis genesis.json --token-file token.read
+ends 6 dsdn-replay --verify "$da" --genesis genesis.json --token-file token.read --rules <(sha256sum v2.wasm)
 until_answers b rows/attestation root
 
 python3 "$notes/client.py" busy "${address[b]}" "${address[a]}" >client.log 2>&1 &
@@ -47,7 +47,7 @@ touch enough
 wait "${pid[client]}" || fail "the writers"
 succeeds python3 -c 'import sys, dsdn.ledger as l
 l.connect(sys.argv[1]).send(l.Key.generate(), {"type": "Visited", "payload": {"mood": 1}})' "${address[b]}"
-ends 0 dsdn-replay --verify "${address[b]}" --genesis genesis.json --require canonical
+ends 0 dsdn-replay --verify "${address[b]}" --genesis genesis.json --require canonical --rules <(sha256sum v2.wasm)
 ends 0 dsdn-replay inspect "${address[b]}" --format ndjson
 [ "$(grep -c DsdnStrictAnnounced out)" = 1 ] || fail "the strict rules were not announced once"
 exit $failed

@@ -71,9 +71,15 @@ def known(ids: Iterable[str]) -> tuple[str, str]:
     return "--known", "known.txt"
 
 
+def all_rules() -> tuple[str, str]:
+    """Acknowledges every module that has been built."""
+    Path("rules.txt").write_text("".join(f"{wire.sha(path.read_bytes()).hex()}\n" for path in Path("..").glob("*.wasm")))
+    return "--rules", "rules.txt"
+
+
 def audit(*arguments: object) -> Report:
     """The log is valid, and only a breach that is not acknowledged gives status 3."""
-    done = programs.run("dsdn-replay", *arguments, "--json")
+    done = programs.run("dsdn-replay", *arguments, *all_rules(), "--json")
     report: Report = json.loads(done.stdout)
     assert report.get("valid") and report["assurance"] != "none", f"{arguments}: {done.stderr.decode()}"
     same(done.returncode, 3 if report["misconduct"]["known"] < report["misconduct"]["total"] else 0)
@@ -86,7 +92,8 @@ def cases_of(report: Report) -> Cases:
 
 
 def findings_of(report: Report) -> object:
-    return cases_of(report), report["root"], report["rules"], [warning for warning in report["warnings"] if "undone" in warning]
+    undone = [warning for warning in report["warnings"] if "undone" in warning]
+    return cases_of(report), report["root"], report["rules"], report["rule_changes"], undone
 
 
 def check_other_ways(bank: Bank, whole: Report, checkpoints: Iterable[int]) -> None:
@@ -103,7 +110,7 @@ def check_other_ways(bank: Bank, whole: Report, checkpoints: Iterable[int]) -> N
         output_of("dsdn-replay", "shard", "run", "plan", task)
     same(findings_of(audit("shard", "merge", "plan", *SIGNED)), findings_of(whole))
     if verifier := os.environ.get("VERIFIER"):
-        printed = programs.run("node", ROOT / "tests/tools/verify_in_node.mjs", verifier, log).stdout
+        printed = programs.run("node", ROOT / "tests/tools/verify_in_node.mjs", verifier, log, "rules.txt").stdout
         same(findings_of(json.loads(printed)), findings_of(whole))
 
 
@@ -144,7 +151,7 @@ def unexplained_batches(bank: Bank, cases: Cases) -> set[int]:
     rows = [json.loads(line) for line in listing.splitlines()]
     for purse in PURSES:
         for column in "cash", "held":
-            options = "--account", f"purse.{column}:{purse}", "--format", "json", *known(cases.values())
+            options = "--account", f"purse.{column}:{purse}", "--format", "json", *known(cases.values()), *all_rules()
             movements = json.loads(output_of("dsdn-replay", "statement", log, *SIGNED, *options))["movements"]
             same(sum(int(movement["amount"]) for movement in movements), int(rows[purse][column]))
             batches |= {movement["seq"] for movement in movements if movement["reason"] == "unexplained"}

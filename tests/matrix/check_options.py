@@ -32,6 +32,8 @@ WITHOUT_EFFECT = {
     "--no-color": "changes only the terminal's output",
     "--preconfirmation": "judges a file by the decided verdict; test_false_preconfirmations.sh has its sources and short cuts",
     "--allow-rejected": "belongs to --preconfirmation",
+    "--rules": "concerns only ledgers; changes.py tries it on every way to a verdict",
+    "--trust-approver": "likewise",
     "--seed-from": "only obtains the number that --seed gives",
     "export --resume": "likewise",
 }

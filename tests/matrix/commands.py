@@ -29,7 +29,7 @@ OF_THE_MACHINE = {"seconds", "events_per_second", "peak_rss_bytes", "apply_cpu_s
 SHARD_STEPS = {
     **dict.fromkeys(["--catalogue", "--jobs"], ("plan", "run", "merge")),
     **dict.fromkeys(["--expect-plan", "--source", "--state-dir"], ("run", "merge")),
-    **dict.fromkeys(["--expect-root", "--known", "--max-errors", "--state", "--workers"], ("merge",)),
+    **dict.fromkeys(["--expect-root", "--known", "--max-errors", "--rules", "--state", "--trust-approver", "--workers"], ("merge",)),
     "--require": ("plan", "merge"),
     "--worker-key": ("run",),
 }

@@ -46,7 +46,8 @@ function judge(claim, own) {
   if (different.length)
     return outcomeBox('red', 'The claim does not hold', `The sender's report differs from the check in: ${different.join(', ')}.`, computed, ours);
   const agreed = `Checked in this browser. ${computed} It agrees with the sender's.`;
-  const chosen = 'The sender chose the network and the Celestia header. Compare the genesis hash and the last header below with sources that you trust.';
+  const chosen = 'The sender chose the network and the Celestia header. Compare the genesis hash and the last header below with sources that you trust.'
+    + (own.run.rule_changes?.changes.some((one) => one.acknowledged) ? ' It is also the sender who has accepted changes of the rules, so read their list below.' : '');
   if (rank(claim) > rank(own)) return verdictBox(claim.run, agreed, `This verdict is the sender's, who saw more than this file shows: ${claim.run.verdict}.`, chosen);
   const isReworded = WORDS.some((name) => JSON.stringify(claim.run[name]) !== JSON.stringify(own.run[name]));
   return verdictBox(own.run, agreed + (isReworded ? " Only its verdict has other words, and this page shows the browser's." : ''), chosen);

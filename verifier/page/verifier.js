@@ -67,6 +67,13 @@ function misconduct({misconduct: {total, cases} = {total: 0, known: 0, cases: []
     listed.map(({seq, message, id}) => [`Batch ${counted(seq)}`, `${message} (ID ${id})`]));
 }
 
+/** @param {LogResult} log */
+function ruleChanges({rule_changes: {total, changes} = {total: 0, unacknowledged: 0, changes: []}}) {
+  return details(total > changes.length ? `Changes of the rules: the last ${changes.length} of ${counted(total)}` : 'Changes of the rules',
+    changes.map(({acknowledged, message, migration, hash}) => [acknowledged ? 'Accepted' : 'Not accepted',
+      element('span', '', `${capital(message)}. `, migration?.largest ? `The largest movement was ${migration.largest}. ` : '', hashText(hash) ?? '')]));
+}
+
 /** @param {File} file */
 function saveLink(file) {
   const link = document.createElement('a');
@@ -82,10 +89,11 @@ const checks = {
   async log(verifier, source, options) {
     const asked = {genesis: typed('genesis'), genesisFile: find('genesis-file', HTMLInputElement).files?.[0], expectRoot: typed('root'),
       trustedHeader: typed('header'), from: typed('from'), to: typed('to'), preconfirmation: find('preconfirmations', HTMLInputElement).files?.[0],
+      rules: find('rules', HTMLTextAreaElement).value, trustApprovers: typed('approvers').split(/[\s,]+/).filter(Boolean),
       require: /** @type {'authorised'} */ (find('require', HTMLSelectElement).value)};
     const log = await verifier.verifyLog(source, {...options, ...filledIn(asked)});
     const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.valid && log.verified;
-    return [verdictBox(log), ...preconfirmationList(log), ...misconduct(log), ...details('The log', [
+    return [verdictBox(log), ...ruleChanges(log), ...preconfirmationList(log), ...misconduct(log), ...details('The log', [
       ['Network', log.network && element('bdi', '', log.network)],
       ['Period', log.period?.text],
       ['Celestia chain', log.celestia_chain && element('bdi', '', log.celestia_chain)],

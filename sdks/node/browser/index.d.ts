@@ -38,6 +38,10 @@ export interface LogOptions extends Options {
   timeout?: number;
   /** The state root that the log must end with, in hex. */
   expectRoot?: string;
+  /** The later modules of a ledger that you accept: the text of a file for `--rules`, or its hashes. `ok` is false after any other. */
+  rules?: string | string[];
+  /** The keys of a ledger's approvers whose decisions you accept, in hex. */
+  trustApprovers?: string[];
   /** The name of the archive in messages. */
   name?: string;
 }
@@ -75,6 +79,25 @@ export interface Misconduct {
   decisive: boolean;
 }
 
+/** A ledger's later module, or an adoption or change of its approvers. */
+export interface RuleChange {
+  kind: 'module' | 'approvers';
+  /** Of the rules, or of the set of approvers. */
+  number: number;
+  /** What acknowledges it in `rules`. */
+  hash?: string;
+  acknowledged: boolean;
+  /** Its batch, and that batch's time in milliseconds. */
+  seq?: number;
+  time?: number;
+  /** Empty if the sequencer acted alone. */
+  approved_by: string[];
+  /** The new ones. */
+  approvers?: string[];
+  migration?: {movements: number; moved?: string; largest?: string; tables: {name: string; rows: number}[]};
+  message: string;
+}
+
 export type Fate = 'broken' | 'lapsed' | 'not_checked' | 'rejected' | 'pending' | 'kept';
 
 /** What became of the preconfirmations that were given, with a count for each fate. */
@@ -88,17 +111,18 @@ export interface Preconfirmations extends Record<Fate, number> {
 
 export interface Result {
   ok: boolean;
-  /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE" or "NOT CHECKED", or for preconfirmations "REJECTED", "PENDING" or "LAPSED". */
+  /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE", "RULES CHANGED" or "NOT CHECKED", or for preconfirmations "REJECTED", "PENDING" or "LAPSED". */
   verdict: string;
   error: Finding | null;
 }
 
 /** The object of `dsdn-replay --verify --json`; these are its main members. After a usage error it has only those of `Result`. */
 export interface LogResult extends Result {
-  /** True also if `ok` is false only because of misconduct or a preconfirmation. */
+  /** True also if `ok` is false only because of misconduct, a change of rules or a preconfirmation. */
   valid?: boolean;
   preconfirmations?: Preconfirmations;
   misconduct?: {total: number; known: number; cases: Misconduct[]};
+  rule_changes?: {total: number; unacknowledged: number; changes: RuleChange[]};
   invariants?: {name: string; holds: boolean; detail: string}[];
   /** The exit status of dsdn-replay, and how a page should show the result. */
   status?: number;

@@ -440,7 +440,9 @@ async function auditJob(call, source, options) {
   const inputs = folder ? [] : [{name, bytes: await bytesOf(source, enoughOf.archive, options)}];
   if (options.genesisFile) inputs.push({name: 'genesis.json', bytes: await bytesOf(options.genesisFile, enoughOf.genesis, {signal: options.signal})});
   if (options.preconfirmation) inputs.push({name: 'preconfirmation.json', bytes: await preconfirmationBytes(options.preconfirmation, options)});
+  if (options.rules !== undefined) inputs.push({name: 'rules.txt', bytes: new TextEncoder().encode([options.rules].flat().join('\n'))});
   const given = {
+    rules: options.rules !== undefined && 'rules.txt', 'trust-approver': options.trustApprovers?.join(',') || undefined,
     json: true, 'check-again': call === 'log', genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
     'trusted-header': options.trustedHeader, from: options.from, to: options.to, timeout: options.timeout, mirror: options.mirrors,
     require: options.require, preconfirmation: options.preconfirmation && 'preconfirmation.json', 'allow-rejected': options.allowRejected,
@@ -477,6 +479,8 @@ const PINS = {
 const LOG_OPTIONS = {
   ...COMMON_OPTIONS, ...PINS, from: TEXT, to: TEXT, name: ANY_TEXT,
   mirrors: ['an array of URLs', (value) => [value].flat().every(isUrl)],
+  rules: ['the text of a list, or an array of hashes', (value) => [value].flat().every(ANY_TEXT[1])],
+  trustApprovers: ['an array of keys', (value) => Array.isArray(value) && value.every(TEXT[1])],
   timeout: ['a number of seconds', (value) => typeof value === 'number' || TEXT[1](value)],
 };
 

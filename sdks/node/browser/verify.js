@@ -17,6 +17,8 @@ const OPTIONS = {
   from: {value: 'PLACE', doc: 'start the period at a month, a date, an ISO 8601 time, seq:N or height:N'},
   to: {value: 'PLACE', doc: 'end it there'},
   known: {value: 'FILE', doc: 'acknowledge the misconduct whose IDs are listed in FILE'},
+  rules: {value: 'FILE', doc: "acknowledge the ledger's later modules whose SHA-256 are listed in FILE"},
+  'trust-approver': {value: 'KEY,...', multiple: true, doc: "acknowledge a ledger's new rules if these approvers agreed; may be repeated"},
   preconfirmation: {value: 'FILE', doc: 'say whether each preconfirmation in FILE is kept, rejected, pending, lapsed or broken'},
   'allow-rejected': {doc: 'count a promised rejection as kept'},
   mirror: {value: 'URL', multiple: true, doc: 'another copy of a folder of days, as a URL or a path; may be repeated'},
@@ -113,7 +115,9 @@ async function verify(args, signal) {
   const source = sources[0] === '-' ? STANDARD_INPUT : sources[0], genesis = String(values.genesis ?? '');
   refuseOtherSources(source);
   const options = optionList({...values, 'all-hashes': !process.stdout.isTTY});
-  const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], [String(values.known ?? ''), (_, size) => size > KNOWN_MAX],
+  /** @type {[string, import('./host.js').Enough][]} */
+  const lists = [values.known, values.rules].map((name) => [String(name ?? ''), (_, size) => size > KNOWN_MAX]);
+  const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], ...lists,
     [String(values.preconfirmation ?? ''), enoughOf.preconfirmations]], signal);
   const {note, progress} = standardError();
   const outcome = await runInThread(await compileModule(), {call: 'log', texts: [source], inputs: [], options},
