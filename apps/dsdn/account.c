@@ -19,7 +19,8 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool direct, changes;
+    bool direct, changes, accepts_publication;
+    const char *reading_key;
     struct atomicity atomic;
     const char *reference;
 } own;
@@ -93,10 +94,10 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
         return dsdn_fail(error, DSDN_E_USAGE, "--direct cannot carry a --reference. Without one, the events would count again if an earlier attempt gets through");
     int rc = own.reference ? dsdn_reference_trim(own.reference, strlen(own.reference), &(struct dsdn_view){0}, error) : DSDN_OK;
     if (rc) return rc;
-    rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference, own.changes}, &is_ledger, error);
+    rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference, own.changes, own.accepts_publication, own.reading_key}, &is_ledger, error);
     if (rc || is_ledger) return rc;
     if (own.atomic.on || own.atomic.off) return dsdn_fail(error, DSDN_E_USAGE, "--atomic and --no-atomic are only for a ledger; pass its module with --catalogue");
-    const char *unused = cli_first_typed("--changes --api-token-file --allow-plain-http");
+    const char *unused = cli_first_typed("--changes --api-token-file --allow-plain-http --accept-publication --reading-key");
     if (unused) return dsdn_fail(error, DSDN_E_USAGE, "--%s is only for a ledger; check that --coordinator names one, and answers", unused);
     rc = session_begin(&s, options, AGENT_UPKEEP, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
@@ -140,6 +141,10 @@ static const struct cli_option send_options[] = {
     {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
      .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out\n"
             "With a ledger's --genesis, none of the ledger's servers is needed."},
+    {"accept-publication", 0, CLI_FLAG, NULL, CLI_OWN(own, accepts_publication),
+     .doc = "with --direct on a private ledger: accept that everybody can read the events and their author, for ever"},
+    {"reading-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, reading_key), .words = "FILE",
+     .doc = "with --direct: a private ledger's reading key, to take the rules and the outcome from Celestia"},
     {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), .words = "FILE",
      .doc = "a ledger's genesis: sign for no other ledger; with --direct, no server is needed"},
     {.name = NULL}};
@@ -147,6 +152,8 @@ static const struct cli_option send_options[] = {
 static const struct cli_scope send_scopes[] = {
     {.options = "--unsafe --wait --gas-price --public-da --fallback", .not_with = "--catalogue --genesis"},
     {.options = "--da --token-file --trusted-header --trusted-state --full", .not_with = "--catalogue --genesis !--direct"},
+    {.options = "--accept-publication --reading-key", .only_with = "--direct"},
+    {.options = "--allow-plain-http", .only_with = "--api-token-file"},
     {.options = NULL}};
 
 const struct cli_command balance_command = {

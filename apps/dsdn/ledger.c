@@ -2,6 +2,7 @@
 #include "apps/dsdn/ledger_sending.h"
 
 #include "log/key_file.h"
+#include "log/reading_key.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "net/clock.h"
@@ -30,6 +31,7 @@ const struct cli_option ledger_token_options[] = {
 static bool names_catalogue(const struct dsdn_genesis *genesis, const char *name)
 {
     const struct dsdn_view profile = genesis->event.profile;
+    if (genesis->is_private && !genesis->reading_key) return true; /* its catalogue's name is sealed */
     char start[sizeof DSDN_CATALOGUE_PREFIX + DSDN_CATALOGUE_NAME_MAX];
     size_t len = (size_t)snprintf(start, sizeof start, DSDN_CATALOGUE_PREFIX "%s", name);
     if (profile.len < len || memcmp(profile.bytes, start, len) != 0) return false;
@@ -54,6 +56,8 @@ static int find_genesis(struct sending *s, bool *may_be_ledger, struct dsdn_erro
 {
     const struct options *o = s->options;
     const struct dsdn_catalogue *given = catalogue_loaded(0);
+    const int unusable = s->request.reading_key ? dsdn_reading_key_use_file(s->request.reading_key, error) : DSDN_OK;
+    if (unusable) return unusable;
     *may_be_ledger = true;
     if (o->genesis) {
         (void)snprintf(s->genesis_path, sizeof s->genesis_path, "%s", o->genesis);
@@ -207,6 +211,10 @@ int sending_ask_nonce(struct sending *s, uint64_t *nonce, struct dsdn_error *err
 static int fail_unknown(const struct sending *s, struct dsdn_error *error)
 {
     const unsigned long long nonce = s->draft.nonce;
+    if (s->is_blind)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "transaction %s (nonce %llu) is at Celestia height %llu. Its outcome cannot be read without a token or a reading key",
+                         s->id, nonce, (unsigned long long)s->height);
     if (s->height)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "transaction %s (nonce %llu) is at Celestia height %llu, but has no outcome yet. If it is eligible, the "

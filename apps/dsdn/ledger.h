@@ -22,6 +22,8 @@ struct ledger_request {
     bool direct;
     const char *reference; /* may be NULL */
     bool shows_changes;    /* also without a terminal */
+    bool accepts_publication; /* of a forced transaction of a private ledger */
+    const char *reading_key; /* a file; may be NULL */
 };
 
 /* Says whether `send --reference` reports an earlier transaction. */

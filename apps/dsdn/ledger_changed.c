@@ -44,8 +44,14 @@ void sending_tell_changes(const struct sending *s)
         return;
     }
     put_json(answer_details(), s->changes);
-    if (s->request.shows_changes || isatty(STDOUT_FILENO))
+    if (s->lacks_changes) {
+        dsdn_text_key(answer_details(), "changes_truncated");
+        dsdn_text_bool(answer_details(), true);
+    }
+    if (s->request.shows_changes || isatty(STDOUT_FILENO)) {
         for (size_t i = 0; i < json_array_size(changes.root); i++)
             print_change(json_array_get(changes.root, i));
+        if (s->lacks_changes) puts("and more rows, which the server has left out");
+    }
     dsdn_json_unload(&changes);
 }

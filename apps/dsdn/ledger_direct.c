@@ -10,12 +10,31 @@
 #include "statemachine/rules.h"
 #include "views/event.h"
 
+#include <assert.h>
 #include <stdlib.h>
+
+static constexpr uint64_t NONCE_UNKNOWN = UINT64_MAX;
+
+/* Everybody must be able to tell that the sequencer has left such a blob out, so it is not encrypted. */
+static int check_publication(const struct sending *s, struct dsdn_error *error)
+{
+    if (!s->genesis.is_private || s->request.accepts_publication) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_USAGE,
+        "nothing was posted: this ledger is private, and --direct would publish these events and their "
+        "author on Celestia, readable by everybody for ever. If you want that, add --accept-publication");
+}
 
 static int post(struct sending *s, const struct follower *f, uint64_t last_nonce, struct dsdn_error *error)
 {
     const int64_t most = dsdn_genesis_parameter(&s->genesis.event, DSDN_PARAMETER_direct_max);
+    assert(!s->genesis.is_private || s->request.accepts_publication);
     int rc = sending_read_events(s, error);
+    if (!rc && !s->draft.nonce && last_nonce == NONCE_UNKNOWN)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "nothing was posted: without a server or --reading-key, the key's next nonce is unknown. "
+            "Send a draft that has it, from `dsdn draft --nonce`");
     if (!s->draft.nonce) s->draft.nonce = last_nonce + 1;
     if (!rc) rc = sending_seal(s, error);
     if (rc) return rc;
@@ -42,11 +61,9 @@ static int ask_genesis(struct sending *s, struct dsdn_error *error)
                      s->servers.url);
 }
 
-static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_error *error)
+static int post_without_log(struct sending *s, uint64_t last_nonce, struct dsdn_error *error)
 {
     char chain_id[64];
-    int rc = s->genesis.bytes ? DSDN_OK : ask_genesis(s, error);
-    if (rc) return rc;
     const struct dsdn_ev_genesis_declared *g = &s->genesis.event;
     struct dsdn_primary_options node = {.url = s->options->da,
                                         .token_file = s->options->token_file,
@@ -56,11 +73,36 @@ static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_
     (void)snprintf(chain_id, sizeof chain_id, "%.*s", (int)g->da_chain_id.len,
                    (const char *)g->da_chain_id.bytes);
     memcpy(node.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    rc = dsdn_primary_open(&node, &without_log.da, error);
+    int rc = dsdn_primary_open(&node, &without_log.da, error);
     if (rc) return rc;
     rc = post(s, &without_log, last_nonce, error);
     dsdn_da_close(without_log.da);
+    return rc;
+}
+
+static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_error *error)
+{
+    const int rc = post_without_log(s, last_nonce, error);
     if (!rc) sending_poll_outcome(s);
+    return rc;
+}
+
+/* ---- with neither ---- */
+
+/* A user whom a private ledger's operator has shut out has no token and no reading key.  The outcome stays
+ * unknown. */
+static int post_blindly(struct sending *s, struct dsdn_error *error)
+{
+    s->draft.catalogue = catalogue_loaded(0);
+    if (!s->draft.catalogue)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "nothing was posted: this ledger's rules are encrypted, and no server has told them. Give "
+            "--coordinator with --api-token-file, or --reading-key, or the module with --catalogue");
+    s->protocol = s->draft.catalogue->version;
+    memcpy(s->draft.genesis, s->genesis.hash, 32);
+    const int rc = post_without_log(s, NONCE_UNKNOWN, error);
+    s->is_blind = true;
     return rc;
 }
 
@@ -161,13 +203,19 @@ int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error 
 {
     struct follower f = {.da = NULL};
     char dir[PATH_MAX];
+    const bool can_read_log = s->genesis.bytes;
+    uint64_t last_nonce;
+    assert(has_server || can_read_log);
+    int rc = can_read_log ? DSDN_OK : ask_genesis(s, error);
+    if (!rc) rc = check_publication(s, error);
+    if (rc) return rc;
     if (has_server) {
-        uint64_t last_nonce;
         const int refused = sending_ask_nonce(s, &last_nonce, error);
         if (!refused) return post_with_server(s, last_nonce, error);
-        if (!s->genesis.bytes) return refused;
+        if (!can_read_log) return refused;
     }
-    int rc = read_log(s, &f, dir, error);
+    if (s->genesis.is_private && !s->request.reading_key) return post_blindly(s, error);
+    rc = read_log(s, &f, dir, error);
     if (!rc) rc = post_with_log(s, &f, error);
     follower_close(&f);
     return rc;

@@ -33,6 +33,7 @@ struct sending {
     bool log_remembers;                /* then every new signature carries this hash: */
     uint8_t reference_hash[32];
     uint64_t height; /* where it was posted; 0: it was not */
+    bool is_blind;   /* it has neither a server nor the log */
     struct sent_outcome {
         bool is_known;
         bool is_repeated; /* it is that of an earlier transaction with this reference */
@@ -41,7 +42,8 @@ struct sending {
         uint32_t event; /* the first rejected one */
         char code[61], message[161];
     } outcome;
-    char *changes; /* the rows that it changed, as a JSON array; NULL: no server has told them */
+    char *changes;      /* the rows that it changed, as a JSON array; NULL: no server has told them */
+    bool lacks_changes; /* the server has left some out */
 };
 
 /* The highest nonce of the key in the server's state. */

@@ -63,6 +63,7 @@ static bool read_outcome(struct sending *s)
     const json_t *changes = json_object_get(servers->response.json.root, "changes");
     free(s->changes);
     s->changes = json_is_array(changes) ? json_dumps(changes, JSON_COMPACT | JSON_ENSURE_ASCII) : NULL;
+    s->lacks_changes = json_is_true(json_object_get(servers->response.json.root, "changes_truncated"));
     return out->is_known;
 }
 

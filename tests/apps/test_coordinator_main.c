@@ -207,6 +207,7 @@ static const struct field fields[] = {
     PLAIN("chain-id DA_CHAIN_ID", network.chain_id),
     PARSED("listen"),
     PLAIN("proxy COORDINATOR_PROXY", run.proxy),
+    PLAIN("api-token-file", run.api_token_file),
     HTTPS_FIELDS(run.host),
     PLAIN("admin-from DSDN_ADMIN_FROM", run.host.admin_from),
     PLAIN("bundles", run.bundles),
