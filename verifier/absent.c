@@ -4,6 +4,7 @@
 #include "audit/heights/bookmark.h"
 #include "audit/heights/network.h"
 #include "audit/check/run.h"
+#include "log/key_guard.h"
 #include "views/saved_state.h"
 
 /* Every source is a file or a folder of days. */
@@ -24,6 +25,13 @@ int input_await(struct input *in, const struct place *to, uint64_t age_ms, struc
 {
     (void)in, (void)to, (void)age_ms, (void)error;
     return DSDN_OK;
+}
+
+/* Nothing is uploaded. */
+
+void dsdn_key_guard_add_file(const char *path)
+{
+    (void)path;
 }
 
 /* Nothing is saved. */

@@ -9,6 +9,7 @@
 #include "audit/audit.h"
 #include "audit/check/run.h"
 #include "audit/plan/genesis.h"
+#include "audit/plan/reading.h"
 #include "audit/tell/recheck.h"
 #include "log/text/number.h"
 
@@ -42,6 +43,7 @@ bool verifier_option(const char *name, const char *value)
         {"mirror", .list = &options.mirror},
         {"preconfirmation", .text = &options.preconfirmation},
         {"quiet", .flag = &options.quiet},
+        {"reading-key", .text = &options.reading_key},
         {"require", .text = &options.require},
         {"rules", .text = &options.rules},
         {"timeout", .number = &options.timeout, .most = 86400},
@@ -141,6 +143,7 @@ static void audit(const char *source,
     options.err = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_note});
     if (!options.err || setvbuf(options.err, NULL, _IOLBF, 0))
         rc = dsdn_fail(&failure, DSDN_E_NO_MEMORY, "out of memory");
+    if (!rc) rc = reading_key_load(&options, &failure);
     if (!rc && genesis_hex) rc = name_network(&failure);
     if (!rc)
         rc = options_place("from", options.from, PLACES_TO | PLACE_GENESIS, &(struct place){0},

@@ -2,6 +2,7 @@
 #include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
 #include "audit/books/database.h"
+#include "audit/plan/reading.h"
 #include "roles/dsdn.h"
 #include "views/output.h"
 
@@ -126,17 +127,25 @@ static int keep_checkpoint(struct audit_options *o, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static bool is_same_file(const char *output, const char *input)
+{
+    struct stat a;
+    struct stat b;
+    return stat(output, &a) == 0 && S_ISREG(a.st_mode) && stat(input, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
 /* Only a copy of a log may take its place, and the output of a program that of its input. */
 static int protect_sources(const struct options *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct audit_options *o = &options->audit;
-    struct stat output, source;
+    if (o->output && o->reading_key && is_same_file(o->output, o->reading_key))
+        return dsdn_fail(error, DSDN_E_USAGE, "--output would replace the reading key %.200s", o->reading_key);
     if (options->command & (COMMAND_IMPORT | COMMAND_RECORD | COMMAND_EXEC)) return DSDN_OK;
     if (options->command == COMMAND_EXPORT && !export_is_database(o)) return DSDN_OK;
-    if (!o->output || !o->force || stat(o->output, &output) != 0 || !S_ISREG(output.st_mode)) return DSDN_OK;
+    if (!o->output || !o->force) return DSDN_OK;
     uint32_t first = options->command & (COMMAND_CHECKPOINT | COMMAND_SNAPSHOT | COMMAND_SHARD) ? 1 : 0; /* after the subcommand */
     for (uint32_t i = first; i < arguments->cnt; i++)
-        if (stat(arguments->items[i], &source) == 0 && source.st_dev == output.st_dev && source.st_ino == output.st_ino)
+        if (is_same_file(o->output, arguments->items[i]))
             return dsdn_fail(error, DSDN_E_USAGE, "--output would replace %.200s, which this command reads", arguments->items[i]);
     return DSDN_OK;
 }
@@ -167,7 +176,10 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
     if (options->junit && strcmp(arguments->items[0], "check") == 0) fixture_outdate_junit(options->junit);
+    if (o->reading_key) (void)umask(S_IRWXG | S_IRWXO); /* nearly all that is written has plain batches or rows */
     int rc = protect_sources(options, arguments, error);
+    if (!rc) rc = dsdn_typed_keep(&o->reading_key, DSDN_GENESIS_MAX, error);
+    if (!rc) rc = reading_key_load(o, error);
     if (!rc) rc = progress_connect(options, error);
     bool plays_stories = command->bit == COMMAND_FIXTURE && !(arguments->cnt && strcmp(arguments->items[0], "extract") == 0);
     if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT || plays_stories ? 2 : 1, error);
@@ -210,6 +222,7 @@ static const struct cli_summary overview[] = {
     {"Essential options", NULL},
     {"--verify", "Audit SOURCE, such as a ticket: check hashes, signatures and roots"},
     {"--genesis FILE", "The network that SOURCE must belong to"},
+    {"--reading-key FILE", "The key of a private ledger"},
     {"--trusted-header HEIGHT:HASH", "A recent Celestia header from a source that you trust"},
     {"--witness URL", "An independent Celestia node that must confirm the headers"},
     {"--state DIR", "Save the progress, so that the next audit continues from it"},

@@ -107,6 +107,11 @@ const struct cli_option replay_options[] = {
     {"genesis", 0, CLI_TEXT, "FILE|HASH", AT(audit.genesis), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL, "FILE",
      "the network that SOURCE must belong to: its genesis file, or its genesis hash\n"
      "A Celestia node, and any other source that has no genesis of its own, needs the file.", NULL},
+    {"reading-key", 0, CLI_TEXT, "FILE", AT(audit.reading_key), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | COMMAND_SNAPSHOT | LAYERED, NULL, "FILE",
+     "the key that opens a private ledger up to a date\n"
+     "The source ends two minutes before the key's last day does. The exit status is 6 without the ledger's key, "
+     "and if the command needs later heights. A period is closed by a later batch, so its key must reach past it. "
+     "Only their owner can read the files that the command creates. The option is refused for a public log.", NULL},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(audit.trusted_header), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL,
      NULL,
      "Celestia header to trust, or `node` for the node's head (default: the ticket's or the genesis')\n"

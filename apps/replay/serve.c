@@ -9,6 +9,7 @@
 #include "audit/tell/report_outages.h"
 
 #include "net/envelope.h"
+#include "net/http.h"
 #include "views/dashboard/dashboard.h"
 #include "net/loop.h"
 #include "services/host/openapi.h"
@@ -157,13 +158,25 @@ static int serve(struct serve *s, struct dsdn_error *error)
     return s->has_fault ? (*error = s->fault).code : DSDN_OK;
 }
 
+/* The dashboard shows every row to whoever reaches it. */
+static int check_audience(const struct options *options, struct dsdn_error *error)
+{
+    char url[320];
+    (void)snprintf(url, sizeof url, "http://%s", options->listen);
+    if (!options->audit.reading_key || !dsdn_http_exposed(url)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "the dashboard asks for no token, so it shows a private ledger only on loopback, not on %.100s; "
+                     "use an SSH tunnel to reach it", options->listen);
+}
+
 int command_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static struct serve s;
     s.options = options;
     dsdn_text_init(&s.audit, AUDIT_TEXT_MAX, 0);
     dsdn_text_init(&s.outages, AUDIT_TEXT_MAX, 0);
-    int rc = s.options->audit.verify ? audit_first(&s, error) : DSDN_OK;
+    int rc = check_audience(s.options, error);
+    if (!rc && s.options->audit.verify) rc = audit_first(&s, error);
     if (!rc) rc = input_open(&s.input, arguments->items[0], &s.options->audit, error);
     s.fresh = !rc;
     if (!rc && s.input.da) outages_write(&s.input, s.input.source->first, s.input.source->first + s.input.source->count, NULL, &s.outages);

@@ -1,5 +1,7 @@
 #include "audit/cache/derivation.h"
 
+#include "log/reading_key.h"
+
 #include <stdlib.h>
 
 /* Followed by the hashes. */
@@ -13,13 +15,15 @@ bool derivation_recall(struct answer *a, struct input *in, const struct anchor *
                        struct proofs_start *start)
 {
     const struct audit_options *o = in->options;
-    char key[160], header[65];
+    char key[192], header[65];
     if (in->plan.errand.kind != ERRAND_QUESTION || o->follow || in->plan.source == SOURCE_PIPE) return false;
     const struct cache_files files = cache_files_of(in);
+    const uint32_t last_day =
+        in->genesis.reading_key ? dsdn_reading_key_days(in->genesis.reading_key).last : 0;
     dsdn_hex_encode(anchor->header.hash, 32, header);
-    (void)snprintf(key, sizeof key, "%llu %llu %d %llu %s", (unsigned long long)files.bytes,
+    (void)snprintf(key, sizeof key, "%llu %llu %d %llu %s %u", (unsigned long long)files.bytes,
                    (unsigned long long)files.changes, (int)anchor->kind,
-                   (unsigned long long)anchor->header.height, header);
+                   (unsigned long long)anchor->header.height, header, last_day);
     const char *from = in->plan.from.kind & (PLACE_CHECKPOINT | PLACE_HEIGHT) ? o->from : NULL;
     const char *const parts[] = {key, in->name, o->to, o->require, from};
     if (!answer_find(a, in, UINT64_MAX, "proofs", parts, sizeof parts / sizeof *parts)) return false;

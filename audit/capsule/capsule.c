@@ -91,10 +91,12 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
 {
     struct capsule *c = self;
     const int status = dsdn_error_exit(outcome), of_log = dsdn_error_exit(run->verdict.log.code);
-    (void)failure, (void)error;
+    (void)error;
     c->run = run;
     if (outcome == DSDN_E_CATALOGUE || (run->input.catalogue && run->input.catalogue->certified))
         return dsdn_fail(&c->refusal, DSDN_E_USAGE, "the browser verifier in a capsule cannot check a Phantom log, or one that needs --catalogue");
+    if (outcome == DSDN_E_INCOMPLETE && run->input.untouched) /* no reading key fits, and the source may have plain batches */
+        return fail_as(outcome, failure, &c->refusal);
     if (status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED || (c->options->published && !run->whole)) return DSDN_OK;
     const int rc = c->options->published ? check_published(run, &c->refusal) : capsule_log_copy(&c->log, run, &c->refusal);
     if (rc == DSDN_E_TOO_LARGE && !c->options->published)
@@ -151,6 +153,8 @@ static int pack(struct capsule *c, struct dsdn_error *error)
     } else if (report_len && rc != DSDN_E_INTERRUPTED) {
         int written = write_page(c, report, report_len, error);
         if (written) rc = written;
+        if (!written && c->options->reading_key)
+            (void)fputs("dsdn-replay: warning: a capsule is not encrypted; give it only to those who may read the ledger\n", c->options->err);
     }
     free(report);
     free(c->log.bytes);

@@ -92,6 +92,19 @@ static int write_copy(struct copy *c, const char *source, const char *path, stru
     return export_with(&exporting, &(struct export_proofs){append_proofs, c}, error);
 }
 
+/* An audit may have refused an archive for another reason before it asked for the key. */
+static bool is_locked(const char *path)
+{
+    struct dsdn_source *archive = nullptr;
+    struct dsdn_genesis genesis = {0};
+    if (!dsdn_archive_open(&dsdn_io_system, path, DSDN_ARCHIVE_RECOVER, &archive, nullptr))
+        (void)dsdn_genesis_decode(&genesis, archive->genesis.bytes, archive->genesis.len, nullptr);
+    const bool locked = genesis.is_private && !genesis.reading_key;
+    dsdn_genesis_free(&genesis);
+    dsdn_source_close(archive);
+    return locked;
+}
+
 int capsule_log_copy(struct capsule_log *log, const struct run *run, struct dsdn_error *error)
 {
     const struct input *in = &run->input;
@@ -100,6 +113,7 @@ int capsule_log_copy(struct capsule_log *log, const struct run *run, struct dsdn
     const char *source = in->spooled.open       ? spooled
                          : in->kind == INPUT_DA ? in->dir
                                                 : run->options->arguments.items[0];
+    if (is_regular(source) && !in->source && is_locked(source)) return DSDN_OK;
     if (is_regular(source) && (!run->options->to || !in->source))
         return dsdn_io_read_file(&dsdn_io_system, source, log->max, &log->bytes, &log->len, error);
     if (!in->source || !input_stored(in)->count) return DSDN_OK;

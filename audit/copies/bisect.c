@@ -107,11 +107,12 @@ static int ask(const char *engine, char *const arguments[], struct dsdn_text *an
 
 static int engine_root(struct half *h, uint64_t sequence, uint8_t out[32], struct dsdn_error *error)
 {
-    enum { FIXED = 6, PASSED = 6 };
+    enum { FIXED = 6, PASSED = 7 };
     const struct audit_options *o = h->input.options;
     bool celestia = celestia_named(h->name);
     const struct catalogue_module *module = catalogue_module(h->input.catalogue);
     const char *const passed[PASSED][2] = {{"--genesis", o->genesis},
+                                           {"--reading-key", o->reading_key},
                                            {"--catalogue", module ? module->path : NULL},
                                            {"--token-file", celestia ? celestia_token_file(o, h->name, false) : NULL},
                                            {"--from", o->from},

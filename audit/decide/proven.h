@@ -31,6 +31,11 @@ struct da_facts {
         uint64_t from, cnt;
         bool is_read; /* they count all the same, in place of the follower's from there on */
     } unproven;
+    /* The first height that was wanted and that the reading key does not open; zero: there is none. */
+    struct key_end {
+        uint64_t height, time_ms;
+        uint32_t last_day; /* of the key */
+    } key_end;
     struct trust trust;
     uint8_t hash[32]; /* of the header of `complete` */
     uint64_t lag_ms; /* by which the source is normally behind the chain, for the warning about an old head */

@@ -62,7 +62,7 @@ int avail_open(struct input *in, const struct dsdn_genesis *genesis, struct dsdn
     struct da_facts facts = {.da_start = 0};
     struct closing closing = {0};
     struct reading r = {.options = options};
-    r.feed = (struct feed){.options = options, .to = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts, .conduct = &in->conduct};
+    r.feed = (struct feed){.options = options, .genesis = genesis, .to = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts, .conduct = &in->conduct};
     int rc = open_layer(&r, in->name + strlen(PREFIX), genesis, error);
     if (!rc) rc = feed_follow(in->dir, genesis, options, NULL, &r.feed.follow, error);
     if (!rc) rc = closing_begin(&closing, in, r.feed.follow, error);

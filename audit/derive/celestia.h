@@ -116,6 +116,9 @@ int celestia_end(const struct celestia *c, uint64_t *to, struct dsdn_error *erro
 struct feed {
     const struct audit_options *options;
     struct dsdn_follow *follow;
+    const struct dsdn_genesis *genesis; /* whose reading key opens the heights of a private ledger */
+    bool may_end_with_key;              /* a later height sets facts->key_end, and is no failure */
+    struct dsdn_buffer opened;          /* the blobs of the last height, while feed_run lasts */
     uint64_t to;     /* last height */
     struct closing *closing; /* ends it earlier (heights/closing.h); may be NULL */
     /* Gives the height that is wanted; it lives until the next call.  NOT_FOUND: there are no more. */

@@ -2,6 +2,7 @@
 #include "audit/heights/closing.h"
 #include "audit/heights/day_copy.h"
 #include "audit/heights/source.h"
+#include "audit/plan/reading.h"
 #include "net/clock.h"
 #include "statemachine/follow/owned_height.h"
 
@@ -50,10 +51,22 @@ struct reading {
     uint64_t failed_at; /* `get` failed for this height; that is reported when the follower wants it */
     int rc;
     struct dsdn_error why;
+    struct key_end key_end; /* of that height, if the reading key does not open it */
 };
 
 /* What a slow source has given within this time is fed before more is asked for. */
 enum { READ_AHEAD_MS = 100 };
+
+/* Here the blobs of a private ledger become batches. */
+static int get_opened(struct feed *f, struct reading *r, uint64_t height, struct dsdn_da_height *h, struct dsdn_error *error)
+{
+    int rc = f->get(f->self, height, h, error);
+    if (rc) return rc;
+    rc = dsdn_height_open(f->genesis, h, &f->opened, h, error);
+    if (rc != DSDN_E_INCOMPLETE || !f->genesis->reading_key) return rc;
+    r->key_end = (struct key_end){h->height, h->time_ms, dsdn_reading_key_days(f->genesis->reading_key).last};
+    return reading_key_falls_short(f->options, &r->key_end, error);
+}
 
 /* Only a listener reads the proof of a waiting height. */
 static bool let_wait(struct feed *f, struct dsdn_da_height *h)
@@ -71,7 +84,7 @@ static void read_ahead(struct feed *f, struct reading *r, uint64_t want)
     while (!slow && (next = dsdn_follow_want_ahead(f->follow)) != DSDN_HEIGHT_NONE && next <= f->to) {
         struct dsdn_da_height h;
         r->failed_at = next;
-        if ((r->rc = f->get(f->self, next, &h, &r->why))) return;
+        if ((r->rc = get_opened(f, r, next, &h, &r->why))) return;
         slow = !let_wait(f, &h) || clock_ticks() >= until;
         end = next + 1;
     }
@@ -83,7 +96,7 @@ static int next_height(struct feed *f, struct reading *r, uint64_t want, struct 
     if (!r->rc && want >= r->resume) read_ahead(f, r, want);
     const struct dsdn_da_height *waiting = dsdn_follow_next_ahead(f->follow);
     if (waiting) return *h = *waiting, DSDN_OK;
-    if (!r->rc || want != r->failed_at) return f->get(f->self, want, h, error);
+    if (!r->rc || want != r->failed_at) return get_opened(f, r, want, h, error);
     return fail_as(r->rc, &r->why, error);
 }
 
@@ -93,6 +106,13 @@ static int feed_height(struct feed *f, const struct dsdn_da_height *h, struct ds
     const int rc = dsdn_follow_height(f->follow, h, error);
     if (f->day_copy) day_copy_feeding(f->day_copy, NULL);
     return rc;
+}
+
+static int end_with_key(struct feed *f, const struct key_end *end, struct dsdn_error *error)
+{
+    f->facts->key_end = *end;
+    if (error) *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return DSDN_OK;
 }
 
 static int feed_heights(struct feed *f, struct dsdn_error *error)
@@ -112,6 +132,8 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         if (r.rc != DSDN_E_INTERRUPTED && options_stopped(f->options)) /* else what was read until then is fed first */
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted at height %llu", (unsigned long long)want);
         int rc = next_height(f, &r, want, &h, error);
+        if (rc && f->may_end_with_key && r.key_end.height && want == r.key_end.height)
+            return end_with_key(f, &r.key_end, error);
         if (rc) return rc;
         if (f->height) rc = f->height(f->listener, &h, error);
         if (!rc) rc = feed_height(f, &h, error);
@@ -163,6 +185,7 @@ int feed_run(struct feed *f, struct dsdn_error *error)
     certified_begin(&f->facts->certified, f->follow, f->facts->da_start);
     int rc = feed_heights(f, error);
     dsdn_follow_forget_ahead(f->follow);
+    dsdn_buffer_free(&f->opened);
     if (f->progress) progress_hide(f->progress);
     if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK; /* the giver's last height was before `to` */
     int kept = fill_facts(f, rc ? &late : error);

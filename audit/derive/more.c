@@ -53,6 +53,7 @@ static int keep_replaying(struct session *s, const struct dsdn_replay_options *r
         if (in->rolled_back) return dsdn_fail(error, DSDN_E_AGAIN, "the log in --state was replaced; run the command again");
         first = false;
         if (!rc) rc = idle(replay->self, error);
+        if (!rc && !past) rc = input_lacks_key(in, error);
         if (rc || options_stopped(options) || past) return rc;
         if ((rc = input_more(in, options, error))) return rc;
         if (in->da && options->verify) pass.interrupted = NULL; /* the report names the height of the last look */

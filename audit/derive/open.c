@@ -8,6 +8,7 @@
 #include "audit/heights/network.h"
 #include "audit/heights/review.h"
 #include "audit/plan/ignored.h"
+#include "audit/plan/reading.h"
 #include "audit/derive/opening.h"
 #include "audit/derive/witnesses.h"
 #include "log/archive.h"
@@ -64,6 +65,7 @@ static int open_made_log(struct input *in, enum source_kind kind, struct dsdn_er
                          kind == SOURCE_AVAIL ? "an Avail source" : "the source ",
                          kind == SOURCE_AVAIL ? "" : in->name);
     int rc = in->derived ? DSDN_OK : genesis_given_file(given, &genesis, error);
+    if (!rc && !in->derived) rc = input_check_key(in, &genesis, error);
     if (!rc) rc = log_directory(in, NULL, error);
     if (!rc && in->derived) rc = derivation.derive(in->name + strlen(derivation.prefix), in->dir, error);
     if (!rc && !in->derived) rc = (kind == SOURCE_AVAIL ? avail_open : witnesses_open)(in, &genesis, error);
@@ -299,8 +301,11 @@ int input_open_planned(struct input *in, const char *argument, const struct audi
                          .aids = *aids,
                          .watcher = aids->watcher,
                          .kept = aids->kept};
-    int rc = open_container(in, options, error);
+    int rc = reading_key_load(options, in->kept ? NULL : error);
+    if (in->kept) rc = DSDN_OK; /* each look takes a renewed key, and its file may be half written */
+    if (!rc) rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
+    if (!rc) rc = input_check_key(in, &in->genesis, error);
     if (!rc && !in->catalogue) rc = choose_catalogue(in, !input_is_of_run(in) || options->roles, error);
     if (!rc) rc = check_known(in, error);
     bool untouched = in->untouched || rc == DSDN_E_CATALOGUE;

@@ -5,6 +5,7 @@
  * covers a place only if something beyond its border shows that no batch is missing. */
 #include "audit/derive/celestia.h"
 #include "audit/derive/source.h"
+#include "audit/plan/reading.h"
 #include "log/text/date.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
@@ -65,6 +66,18 @@ int place_batch_time(const struct input *in, uint64_t sequence, uint64_t *time_m
     return read_mark(in, sequence, PLACE_TIME, time_ms, error);
 }
 
+/* ---- the end of a reading key ---- */
+
+static bool ends_with_key(const struct input *in)
+{
+    return in->da && in->da->key_end.height;
+}
+
+int input_lacks_key(const struct input *in, struct dsdn_error *error)
+{
+    return ends_with_key(in) ? reading_key_falls_short(in->options, &in->da->key_end, error) : DSDN_OK;
+}
+
 /* ---- coverage ---- */
 
 /* Proofs cover no time: a batch reaches the chain after its own time, and after an outage much later. */
@@ -72,7 +85,8 @@ enum closure input_closure(const struct input *in, const struct place *to, uint6
 {
     uint64_t mark;
     if (to->kind == PLACE_SEQUENCE) return next > to->number ? CLOSURE_SEQUENCE : CLOSURE_NONE;
-    if (!needs_search(to)) return input_check_age(in, NULL) ? CLOSURE_NONE : CLOSURE_NEWEST;
+    if (!needs_search(to))
+        return ends_with_key(in) || input_check_age(in, NULL) ? CLOSURE_NONE : CLOSURE_NEWEST;
     if (is_proven_height(in, to)) return next >= in->da->next ? CLOSURE_HEIGHT : CLOSURE_NONE;
     if (closed_end(in)) return next >= closed_end(in) ? CLOSURE_FINAL : CLOSURE_NONE;
     if (read_mark(in, next, to->kind, &mark, NULL) || mark <= to->number) return CLOSURE_NONE;
@@ -83,6 +97,7 @@ enum closure input_closure(const struct input *in, const struct place *to, uint6
 int input_check_age(const struct input *in, struct dsdn_error *error)
 {
     const struct da_facts *da = in->da;
+    if (in->plan.asks_for_newest && ends_with_key(in)) return input_lacks_key(in, error);
     if (!in->plan.asks_for_newest || !da || da->complete == DSDN_HEIGHT_NONE) return DSDN_OK;
     return coverage_check_age(da->time_ms, in->pins.witness_time_ms,
                               in->plan.must_be_recent ? clock_time() : 0, error);
@@ -129,6 +144,7 @@ static int ends_early(const struct input *in, const struct place *to, uint64_t n
     const char *option = in->options->at ? "--at" : "--to";
     const struct da_facts *da = in->da;
     uint64_t mark;
+    if (ends_with_key(in)) return input_lacks_key(in, error);
     if (!to->kind) return input_check_age(in, error);
     if (!next) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     if (to->kind == PLACE_HEIGHT && proven_whole(da) && da->complete < to->number)
@@ -204,6 +220,7 @@ int place_first_after(struct dsdn_source *source, const struct place *place, uin
 static int no_batches(const struct input *in, const struct place *place, bool end, struct dsdn_error *error)
 {
     char time[48];
+    if (!end && ends_with_key(in)) return input_lacks_key(in, error);
     if (place->kind == PLACE_HEIGHT)
         return dsdn_fail_at(error, DSDN_E_NOT_FOUND, input_shown(in), DSDN_NO_OFFSET,
                             "no batch has an origin at height %" PRIu64 " or %s", place->number,
@@ -240,9 +257,9 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
 {
     struct dsdn_error damage = DSDN_ERROR_INIT;
     uint64_t border = 0;
-    const bool is_unproven =
-        place->kind == PLACE_SEQUENCE && in->da && in->da->unproven.cnt && place->number >= source_end(in);
-    if (is_unproven && must_cover) return ends_early(in, place, source_end(in), error);
+    const bool is_beyond = place->kind == PLACE_SEQUENCE && in->da && place->number >= source_end(in);
+    if (is_beyond && ends_with_key(in) && (must_cover || !end)) return input_lacks_key(in, error);
+    if (is_beyond && in->da->unproven.cnt && must_cover) return ends_early(in, place, source_end(in), error);
     if (!needs_search(place)) return DSDN_OK;
     if (end && closed_end(in)) {
         review_time(in, place, end, closed_end(in));
@@ -254,7 +271,9 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
         return DSDN_OK;
     }
     if (!end && starts_at_proven_height(in, place)) {
-        if (!in->da->opened_next || in->da->opened_next > source_end(in))
+        const bool is_missing = !in->da->opened_next || in->da->opened_next > source_end(in);
+        if (is_missing && ends_with_key(in)) return input_lacks_key(in, error);
+        if (is_missing)
             return dsdn_fail(error, DSDN_E_NOT_FOUND,
                              "the range has no batch that the proofs show at height %" PRIu64 " or above",
                              place->number);

@@ -5,6 +5,7 @@
 #include "audit/heights/day_copy.h"
 #include "log/archive.h"
 #include "log/batch.h"
+#include "log/reading_key.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,6 +14,13 @@
 bool genesis_on_celestia(const struct dsdn_genesis *genesis)
 {
     return genesis->event.da_chain_id.len && !dsdn_avail_genesis(genesis);
+}
+
+int input_check_key(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    const int rc = dsdn_reading_key_check(genesis, error);
+    in->untouched = rc != DSDN_OK;
+    return rc;
 }
 
 struct proven input_proven(const struct input *in)

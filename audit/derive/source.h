@@ -70,7 +70,7 @@ struct input {
     int unanswered;        /* --follow: the code with which the last look failed, or 0; */
     uint64_t look_cost_ms; /* its CPU time; */
     bool rolled_back;      /* the source no longer has a batch that was applied */
-    bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
+    bool untouched; /* input_open failed for --genesis or --reading-key: that says nothing about the log */
     struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
     struct detour *detour;        /* while a source on the network is opened (heights/detour.h) */
     struct kept_follower *kept;   /* --follow: for the follower between two looks (heights/kept.h); may be NULL */
@@ -130,6 +130,9 @@ static inline bool input_is_of_run(const struct input *in)
 
 /* Whether the genesis names a Celestia chain. */
 bool genesis_on_celestia(const struct dsdn_genesis *genesis);
+
+/* Fails unless the reading key, or the lack of one, fits the source's genesis. */
+int input_check_key(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error);
 
 /* What the source has shown, but for the state that a run has started from. */
 struct proven input_proven(const struct input *in);
@@ -195,7 +198,9 @@ enum closure input_closure(const struct input *in, const struct place *to, uint6
 struct coverage input_coverage(const struct input *in, uint64_t first, uint64_t next);
 /* input_covers fails with INCOMPLETE unless that is whole. */
 int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error);
-/* INCOMPLETE if the plan asks for the newest batches, and the proofs end long ago. */
+/* INCOMPLETE if the reading key has ended the source before the plan did. */
+int input_lacks_key(const struct input *in, struct dsdn_error *error);
+/* INCOMPLETE if the plan asks for the newest batches, and the proofs end long ago, or with the reading key. */
 int input_check_age(const struct input *in, struct dsdn_error *error);
 
 #endif

@@ -13,7 +13,7 @@ static bool may_get_later_batch(struct input *in, const struct place *to, uint64
     const uint64_t distance_ms = opened_ms > to->number ? opened_ms - to->number : to->number - opened_ms;
     const uint64_t end = in->source->first + in->source->count;
     uint64_t later;
-    return distance_ms <= celestia_timeout_ms(in->options) &&
+    return distance_ms <= celestia_timeout_ms(in->options) && !input_lacks_key(in, NULL) &&
            !place_first_after(in->source, to, end, &later, NULL) && !input_closure(in, to, later);
 }
 

@@ -3,6 +3,7 @@
 #include "audit/check/conduct_text.h"
 #include "audit/check/events_file.h"
 #include "audit/heights/confirm.h"
+#include "audit/heights/days.h"
 #include "audit/heights/review.h"
 #include "views/output.h"
 #include "audit/driver/monitor.h"
@@ -68,6 +69,10 @@ static int prepare(struct run *run, const struct audit_options *o, struct dsdn_e
     if (!rc && o->objects && !is_directory(o->objects))
         rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, o->objects, DSDN_NO_OFFSET, "--objects must be a directory");
     if (!rc && o->preconfirmation) rc = preconfirmed_load(&run->preconfirmed, o->preconfirmation, error);
+    if (!rc && o->keep_checkpoints && o->reading_key && days_named(o->keep_checkpoints))
+        rc = dsdn_fail(error, DSDN_E_USAGE,
+                       "a folder of days may be published, and a private ledger's checkpoints have plain rows; "
+                       "give --keep-checkpoints another directory");
     if (!rc && o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
         rc = dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
     if (!rc && o->witness.cnt) rc = witnesses_probe(o, NULL, error);

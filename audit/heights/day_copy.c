@@ -4,6 +4,7 @@
 #include "adapters/celestia/step.h"
 #include "audit/heights/days.h"
 #include "audit/list.h"
+#include "log/reading_key.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -19,7 +20,7 @@ struct day_copy {
     struct dsdn_second_copy base;
     const char *name;
     const struct audit_options *options;
-    uint8_t ns[DSDN_NAMESPACE_LEN];
+    struct dsdn_genesis genesis;
 
     const struct dsdn_da_height *feeding;
     struct dsdn_buffer marks; /* struct mark, in rising order */
@@ -28,6 +29,7 @@ struct day_copy {
     /* Reading again. */
     struct proof_stream *stream;
     struct dsdn_height_blobs blobs; /* of the height before `next_height`, unless they are empty */
+    struct dsdn_buffer opened;      /* which blobs.height points into, for a private ledger */
     uint64_t next_height;
     uint64_t found; /* the last batch that was given; UINT64_MAX: none since the stream was moved */
 };
@@ -94,11 +96,12 @@ static int read_height(struct day_copy *c, struct dsdn_error *error)
     dsdn_height_blobs_free(&c->blobs);
     c->blobs = (struct dsdn_height_blobs){0};
     c->next_height++;
-    const int rc = c->stream->ops->next(c->stream, &p, error);
+    int rc = c->stream->ops->next(c->stream, &p, error);
     if (rc) return rc;
     if (!dsdn_proof_link_read(p.proof, &link))
         return dsdn_fail(error, DSDN_E_MALFORMED, "a proof is damaged");
-    return dsdn_celestia_proof_verify(p.proof, c->ns, link.hash, &c->blobs, error);
+    rc = dsdn_celestia_proof_verify(p.proof, c->genesis.event.da_namespace, link.hash, &c->blobs, error);
+    return rc ? rc : dsdn_height_open(&c->genesis, &c->blobs.height, &c->opened, &c->blobs.height, error);
 }
 
 /* Anybody can post a batch's header with another body. */
@@ -194,8 +197,7 @@ int day_copy_new(const char *name, const struct audit_options *options, const st
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     *c = (struct day_copy){
         .base = {has_batch, read_batch, c}, .name = name, .options = options, .found = UINT64_MAX};
-    memcpy(c->ns, genesis->event.da_namespace, sizeof c->ns);
-    return DSDN_OK;
+    return dsdn_genesis_decode(&c->genesis, genesis->bytes, genesis->len, error);
 }
 
 void day_copy_free(struct day_copy *c)
@@ -203,7 +205,9 @@ void day_copy_free(struct day_copy *c)
     if (!c) return;
     proof_stream_close(c->stream);
     dsdn_height_blobs_free(&c->blobs);
+    dsdn_buffer_free(&c->opened);
     dsdn_buffer_free(&c->marks);
+    dsdn_genesis_free(&c->genesis);
     free(c);
 }
 

@@ -62,7 +62,7 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
         proof_source_explain(d->proofs, facts->next, facts);
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", facts->gap);
     }
-    if (!rc && read.end <= d->to) return ends_below(read.end - 1, "--to height", d->to, error);
+    if (!rc && read.end <= d->to && !facts->key_end.height) return ends_below(read.end - 1, "--to height", d->to, error);
     facts->lag_ms = DAYS_LAG_MS;
     return rc;
 }

@@ -7,6 +7,7 @@
 #include "audit/heights/shared.h"
 #include "audit/heights/watcher.h"
 
+#include "log/reading_key.h"
 #include "log/typed.h"
 #include "net/clock.h"
 #include "statemachine/checkpoint.h"
@@ -72,6 +73,8 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_follow_
 int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
                 const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error)
 {
+    const int rc = dsdn_reading_key_check(genesis, error);
+    if (rc) return rc;
     return open_follower((struct dsdn_follow_options){.catalogue = catalogue_of_genesis(genesis), .dir = dir}, NULL, genesis, options, trusted, follow, error);
 }
 
@@ -304,6 +307,8 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     *feed = (struct feed){.options = o, .to = last, .get = get_height, .self = p, .progress = &progress, .facts = in->da,
                           .closing = &p->closing, .conduct = &in->conduct};
     feed->headers.watcher = in->watcher;
+    feed->genesis = p->genesis;
+    feed->may_end_with_key = true;
     feed->source = p->source;
     feed->day_copy = in->day_copy;
     feed->without_root = !input_is_of_run(in);

@@ -36,7 +36,7 @@ static void warn_of_old_head(const struct input *in)
     struct da_facts *facts = in->da;
     const uint64_t now = clock_time(), age = now - facts->time_ms;
     char date[VERDICT_DATE_CAP];
-    if (in->kind != INPUT_DA || in->plan.to.kind || !facts->time_ms) return;
+    if (in->kind != INPUT_DA || in->plan.to.kind || !facts->time_ms || facts->key_end.height) return;
     if (facts->time_ms + facts->lag_ms + HEAD_OLD_MS > now) return;
     warn(
         in->options, facts,
@@ -177,5 +177,6 @@ int review_copy(struct input *in, struct dsdn_error *error)
     /* If another source will compare the pins, this one must only not contradict them. */
     const bool is_strict =
         in->kind == INPUT_DA || !(in->plan.pins & PINS_OF_CHAIN) || !names_network_source(in->options);
-    return check_pins(in, is_strict, error);
+    const int rc = check_pins(in, is_strict, error);
+    return rc ? rc : input_lacks_key(in, error);
 }

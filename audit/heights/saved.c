@@ -98,7 +98,8 @@ int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct he
     const struct audit_options *o = in->options;
     const enum route route = in->detour->route;
     const bool is_long = !in->kept && source->last >= genesis->event.da_start + WORTH_SAVING;
-    int rc = o->witness.cnt ? witnesses_probe(o, is_long ? genesis : NULL, error) : DSDN_OK;
+    int rc = input_check_key(in, genesis, error);
+    if (!rc && o->witness.cnt) rc = witnesses_probe(o, is_long ? genesis : NULL, error);
     if (!rc && needs_no_copy(in)) rc = day_copy_new(in->name, o, genesis, &in->day_copy, error);
     if (rc) return rc;
     bool cached = !in->day_copy && is_worth_saving(in, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);

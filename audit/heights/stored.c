@@ -81,7 +81,7 @@ int stored_choose_batches(struct input *in, uint64_t first, uint64_t equal_end, 
     const struct place *to = &in->plan.to;
     const uint64_t stored_end = stored->first + stored->count;
     const bool has_proofs = da->complete != DSDN_HEIGHT_NONE;
-    const bool has_period = da->closed_end || (has_proofs && to->kind == PLACE_HEIGHT && da->complete >= to->number);
+    const bool has_period = da->closed_end || da->key_end.height || (has_proofs && to->kind == PLACE_HEIGHT && da->complete >= to->number);
     struct proven_extent proven = {first > stored->first ? first : stored->first, equal_end, da->next};
     if (da->closed_end) proven.end = da->closed_end + (to->kind == PLACE_TIME); /* with the batch that has closed it */
     if (proven.end < proven.first) proven.end = proven.cached_end = proven.first;

@@ -4,6 +4,7 @@
 #include "audit/heights/proof_source.h"
 #include "audit/heights/shared.h"
 #include "audit/list.h"
+#include "log/reading_key.h"
 
 #include <stdlib.h>
 
@@ -45,7 +46,8 @@ static int open_without_batches(struct division *d, const char *name, struct dsd
     struct input *in = &d->input;
     *in = (struct input){
         .options = &d->options, .kind = INPUT_DA, .name = name, .fd = -1, .genesis = in->genesis};
-    const int rc = catalogue_check(&in->genesis, error);
+    int rc = input_check_key(in, &in->genesis, error);
+    if (!rc) rc = catalogue_check(&in->genesis, error);
     if (rc) return rc;
     in->catalogue = catalogue_of_genesis(&in->genesis);
     d->first_height = in->genesis.event.da_start;
@@ -142,11 +144,16 @@ static int add_listed(struct division *d, const struct dsdn_buffer *text, FILE *
 static void end_with_period(struct division *d, struct place to)
 {
     struct points *points = &d->points;
+    const struct dsdn_reading_key *key = d->input.genesis.reading_key;
     if (to.kind != PLACE_TIME && to.kind != PLACE_SEQUENCE) return;
     uint64_t last = to.kind == PLACE_TIME && d->days ? days_stream_last_by(d->days, to.number) : 0;
     for (size_t i = 0; to.kind == PLACE_SEQUENCE && i < points->cnt; i++)
         if (points->list[i].claimed.next <= to.number) last = points->list[i].claimed.height;
     if (last < d->pin.height) last = d->pin.height;
+    if (key && d->days) {
+        const uint64_t opened = days_stream_last_by(d->days, dsdn_reading_key_horizon_ms(key) - 1);
+        if (opened < last) last = opened;
+    }
     if (last < d->last_height) d->last_height = last;
     while (points->cnt > 1 && !has_room(d, &points->list[points->cnt - 1].claimed))
         free(points->list[--points->cnt].path);

@@ -332,6 +332,7 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
     f->division = w->division;
     f->range = range;
     f->feed = (struct feed){.options = &w->division->options,
+                            .genesis = &w->input.genesis,
                             .get = get_height,
                             .self = f,
                             .facts = &w->news.facts,

@@ -2,6 +2,7 @@
 #include "audit/audit.h"
 #include "audit/check/cosignature.h"
 #include "audit/plan/ignored.h"
+#include "audit/plan/reading.h"
 #include "audit/derive/index_copy.h"
 #include "audit/questions/question.h"
 
@@ -96,7 +97,8 @@ static int restore(const struct audit_options *o, const struct dsdn_genesis *gen
 {
     struct dsdn_engine_options seeded = {.hash_seed = conditions_make(o).hash_seed};
     struct dsdn_checkpoint_options how = {.engine = &seeded, .expect_root = expected, .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
-    int rc = catalogue_check(genesis, error);
+    int rc = dsdn_reading_key_check(genesis, error);
+    if (!rc) rc = catalogue_check(genesis, error);
     return rc ? rc : dsdn_checkpoint_restore(catalogue_of_genesis(genesis), &how, &dsdn_io_system, o->arguments.items[1], engine, found, error);
 }
 
@@ -118,7 +120,7 @@ static int check_rows(const struct audit_options *o, struct dsdn_checkpoint_info
 static int info(const struct audit_options *o, const uint8_t *expected, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
-    int rc = o->cosigners || expected
+    int rc = o->cosigners || expected || o->reading_key
              ? check_rows(o, &found, error)
              : dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
     if (!rc && expected) rc = require_root(expected, found.roots.state, error);
@@ -165,7 +167,8 @@ static int open_directory(struct log_directory *d, const struct audit_options *o
     input_log_dir(name, d->path);
     int rc = dsdn_store_open(d->path, &(struct dsdn_store_options){.write = write}, &d->store, NULL, error);
     if (!rc) rc = dsdn_genesis_decode(&d->genesis, dsdn_store_genesis(d->store).bytes, dsdn_store_genesis(d->store).len, error);
-    return rc ? rc : require_genesis(o, d->genesis.hash, d->path, error);
+    if (!rc) rc = require_genesis(o, d->genesis.hash, d->path, error);
+    return rc || !o->reading_key ? rc : dsdn_reading_key_check(&d->genesis, error); /* a list needs none */
 }
 
 static void close_directory(struct log_directory *d)

@@ -66,6 +66,7 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
     if (!o->root || o->arguments.cnt || o->output || o->table || o->key || o->at)
         return dsdn_fail(error, DSDN_E_USAGE, "prove --check FILE requires --root HEX and takes no other arguments");
     int rc = refuse_source_options(o, PIN_SET(PIN_GENESIS), error);
+    if (!rc && o->reading_key) rc = refuse_ignored("--reading-key", "a proof", error);
     if (!rc) rc = options_hex32("root", o->root, root, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, o->check, DSDN_PROOF_MAX, &bytes, &len, error);
     if (rc) return rc;

@@ -8,6 +8,7 @@
 #include "audit/heights/proof_source.h"
 #include "audit/plan/ignored.h"
 #include "log/archive.h"
+#include "log/reading_key.h"
 
 #include <inttypes.h>
 
@@ -85,10 +86,11 @@ int origin_open(struct origin *o, const struct audit_options *options, const str
     o->options.state = NULL;
     if (known->height) trust(o, name, known);
     if (options->mirror.cnt && !days_named(name)) return refuse_ignored("--mirror", "a source other than a folder of days", error);
-    const int rc = celestia_named(name)                    ? node_source_open(name, &o->options, &o->heights, &o->genesis, error)
-                   : source_kind_of(name) == SOURCE_TICKET ? peers_source_open(name, &o->options, &o->heights, &o->genesis, error)
-                                                           : open_stored(o, name, skips && known->height ? known : NULL, error);
-    return rc ? rc : require_genesis(options, o->genesis->hash, name, error);
+    int rc = celestia_named(name)                    ? node_source_open(name, &o->options, &o->heights, &o->genesis, error)
+             : source_kind_of(name) == SOURCE_TICKET ? peers_source_open(name, &o->options, &o->heights, &o->genesis, error)
+                                                     : open_stored(o, name, skips && known->height ? known : NULL, error);
+    if (!rc) rc = require_genesis(options, o->genesis->hash, name, error);
+    return rc ? rc : dsdn_reading_key_check(o->genesis, error);
 }
 
 void origin_close(struct origin *o)

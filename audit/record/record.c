@@ -152,7 +152,7 @@ static int on_event(void *self, const struct dsdn_follow_event *e, struct dsdn_e
 
 static int open_follower(struct recording *r, const char *trusted, struct dsdn_error *error)
 {
-    r->feed = (struct feed){.options = r->options, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts,
+    r->feed = (struct feed){.options = r->options, .genesis = r->genesis, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts,
                             .conduct = &r->conduct, .event = on_event};
     const struct dsdn_ev_genesis_declared *g = &r->genesis->event;
     const struct dsdn_origin base = header_make(g->da_start, g->genesis_time, g->da_start_hash);

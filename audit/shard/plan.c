@@ -347,6 +347,7 @@ static int plan(struct planner *p, struct input *input, struct celestia *node, s
     p->plan.header_pinned = pins_given(p->options) & PIN_SET(PIN_HEADER);
     int rc = has_published_checkpoints(source, p->options) ? plan_days(p, source, error) : plan_log(p, input, node, error);
     if (rc == DSDN_E_NOT_FOUND && p->plan.mode == SHARD_DAYS && is_directory(source)) rc = plan_log(p, input, node, error); /* all are too new */
+    p->plan.needs_reading_key = p->options->reading_key && p->plan.mode != SHARD_HEIGHTS;
     if (!rc) divide(p);
     if (!rc) rc = write_files(p, error);
     if (!rc) show(p);

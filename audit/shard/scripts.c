@@ -4,7 +4,8 @@
 
 #include <unistd.h>
 
-#define SECRET_NAME "dsdn-shard"
+#define SECRET_NAME   "dsdn-shard"
+#define SECRET_FOLDER "/run/secrets/" SECRET_NAME
 
 static int write_file(const struct plan *plan, const char *name, struct dsdn_text *t, struct dsdn_error *error)
 {
@@ -28,9 +29,9 @@ static int write_slurm(const struct plan *plan, struct dsdn_error *error)
     dsdn_text_init(t, SHARD_FILE_MAX, 0);
     dsdn_text_format(t,
                      "#!/bin/sh\n#SBATCH --job-name=dsdn-shard\n#SBATCH --array=0-%u\n#SBATCH --requeue\n"
-                     "# Usage: sbatch slurm.sh [options of `dsdn-replay shard run`]\n"
+                     "# Usage: sbatch slurm.sh %s[options of `dsdn-replay shard run`]\n"
                      "exec dsdn-replay shard run ",
-                     plan->task_cnt - 1);
+                     plan->task_cnt - 1, plan->needs_reading_key ? "--reading-key FILE " : "");
     put_shell_word(t, plan->dir);
     dsdn_text_format(t, " \"$SLURM_ARRAY_TASK_ID\" --jobs \"${SLURM_CPUS_PER_TASK:-1}\"");
     if (plan->module) {
@@ -84,6 +85,10 @@ static void put_command(struct dsdn_text *t, const struct plan *plan)
         dsdn_text_string(t, "--catalogue");
         put_path(t, plan->module);
     }
+    if (plan->needs_reading_key) {
+        dsdn_text_string(t, "--reading-key");
+        dsdn_text_string(t, SECRET_FOLDER "/reading-key");
+    }
     dsdn_text_close(t, ']');
     if (plan->mode != SHARD_HEIGHTS && plan->source) return;
     open_member(t, "env", '[');
@@ -108,10 +113,26 @@ static void put_volume(struct dsdn_text *t, const char *name, const char *path, 
     dsdn_text_close(t, '}');
 }
 
+static void put_secret_volume(struct dsdn_text *t, bool mount)
+{
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "name", "secret");
+    if (mount) {
+        dsdn_text_member_string(t, "mountPath", SECRET_FOLDER);
+        member_bool(t, "readOnly", true);
+    } else {
+        open_member(t, "secret", '{');
+        dsdn_text_member_string(t, "secretName", SECRET_NAME);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, '}');
+}
+
 static void put_volumes(struct dsdn_text *t, const struct plan *plan, const char *const *shared, bool mounts)
 {
     open_member(t, mounts ? "volumeMounts" : "volumes", '[');
     put_volume(t, "plan", plan->dir, mounts, true);
+    if (plan->needs_reading_key) put_secret_volume(t, mounts);
     for (int i = 0; shared[i]; i++) {
         char name[24];
         bool known = strcmp(shared[i], plan->dir) == 0;

@@ -46,6 +46,7 @@ struct plan {
     const char *source; /* NULL: its URL may contain a secret, so every command needs --source */
     uint8_t genesis[32];
     bool pinned;               /* --genesis was given, and the directory has a copy */
+    bool needs_reading_key;    /* its tasks read batches of a private ledger; only for the scripts */
     bool header_pinned;        /* --trusted-header HEIGHT:HASH was given */
     const char *trusted_state; /* or NULL */
     const char

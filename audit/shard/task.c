@@ -6,6 +6,7 @@
 #include "audit/parallel/schedule.h"
 #include "audit/check/scan.h"
 #include "log/key_file.h"
+#include "log/reading_key.h"
 #include "log/text/number.h"
 #include "net/clock.h"
 
@@ -105,6 +106,7 @@ static int run_heights(struct worker *w, struct dsdn_error *error)
     struct celestia node;
     int rc = celestia_bind(&node, w->options.arguments.items[0], &w->options, error);
     if (!rc) rc = plan_check_genesis(w->plan, &node.genesis, error);
+    if (!rc && w->options.reading_key) rc = dsdn_reading_key_check(&node.genesis, error); /* blobs are stored as they come */
     if (!rc) rc = dsdn_io_open(&dsdn_io_system, task_path(w->plan, w->number, "heights", out.path), O_RDWR | O_CREAT, 0666, &out.fd, error);
     if (!rc) rc = dsdn_io_truncate(&dsdn_io_system, out.fd, w->result.range.done.bytes, out.path, error);
     if (!rc) {

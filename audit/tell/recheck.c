@@ -96,6 +96,7 @@ const char *recheck_command(const struct run *run, char out[RECHECK_MAX])
     shell_line_add(l, "dsdn-replay");
     add_source(l, run);
     add_option(l, "--genesis", file_name(o->genesis));
+    add_option(l, "--reading-key", file_name(o->reading_key));
     add_catalogue(l);
     add_option(l, "--trusted-header", keeps_header ? o->trusted_header : recheck_header(run, word));
     if (o->witness.cnt && !is_valid) add_option(l, "--witness", "URL");

@@ -16,6 +16,7 @@
 #include "audit/decide/words.h"
 
 #include "log/filter.h"
+#include "log/reading_key.h"
 #include "log/typed.h"
 #include "net/clock.h"
 #include "log/text/plural.h"
@@ -391,6 +392,19 @@ static void put_network(struct dsdn_text *t, const struct run *run)
     put_hex(t, "genesis", g->hash, g->bytes != NULL);
 }
 
+static void put_private(struct dsdn_text *t, const struct run *run)
+{
+    const struct dsdn_reading_key *key = run->input.genesis.reading_key;
+    const struct key_end end = run->input.da ? run->input.da->key_end : (struct key_end){0};
+    if (!key) return;
+    const uint32_t last_day = end.height ? end.last_day : dsdn_reading_key_days(key).last;
+    dsdn_text_key(t, "private");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "key_ends", dsdn_reading_date(last_day, (char[DSDN_READING_DATE]){0}));
+    member_u64(t, "unread_from_height", end.height, end.height);
+    dsdn_text_close(t, '}');
+}
+
 void report_write(struct dsdn_text *t, const struct run *run, int rc, const struct dsdn_error *failure)
 {
     uint64_t ms = elapsed_ms(run);
@@ -399,6 +413,7 @@ void report_write(struct dsdn_text *t, const struct run *run, int rc, const stru
     member_bool(t, "valid", run->options->verify && !run->verdict.log.code);
     member_bool(t, "complete", !run->verdict.log.code && !run->verdict.gaps.cnt);
     put_network(t, run);
+    put_private(t, run);
     put_span(t, run);
     put_rejected(t, run);
     put_roots(t, run);

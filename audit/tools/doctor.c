@@ -4,6 +4,7 @@
 
 #include "audit/decide/words.h"
 #include "audit/tell/members.h"
+#include "log/reading_key.h"
 
 #include <stdlib.h>
 
@@ -69,6 +70,7 @@ int audit_doctor(const struct audit_options *options, struct dsdn_error *error)
     struct doctor *d = calloc(1, sizeof *d);
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     int rc = celestia_bind(&d->node, options->arguments.items[0], options, error);
+    if (!rc) rc = dsdn_reading_key_check(&d->node.genesis, error);
     if (!rc) rc = dsdn_rpc_new(&rpc, &d->rpc, error);
     if (!rc) {
         rc = dsdn_endpoint_open(&d->endpoint, &d->node.endpoint, error);

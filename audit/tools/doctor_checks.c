@@ -10,6 +10,7 @@
 #include "adapters/celestia/token_claims.h"
 #include "adapters/outdated.h"
 #include "log/json_value.h"
+#include "log/reading_key.h"
 #include "log/typed.h"
 #include "net/clock.h"
 #include "log/text/plural.h"
@@ -453,6 +454,16 @@ static void check_room(struct doctor *d)
         dir ? "" : " (no --state: every run starts from the beginning of the log)");
 }
 
+static void check_reading_key(struct doctor *d)
+{
+    const struct dsdn_reading_key *key = d->node.genesis.reading_key;
+    if (!key) return;
+    const bool opens_head = d->head_seconds < (int64_t)(dsdn_reading_key_horizon_ms(key) / 1000);
+    doctor_say(d, "reading-key", opens_head ? DOCTOR_FINE : DOCTOR_NOTE, "ends on %s%s",
+               dsdn_reading_date(dsdn_reading_key_days(key).last, (char[DSDN_READING_DATE]){0}),
+               opens_head ? "" : ", before the node's head, so an audit needs an earlier --to");
+}
+
 void doctor_examine(struct doctor *d)
 {
     bool readable = false;
@@ -464,6 +475,7 @@ void doctor_examine(struct doctor *d)
         check_tail(d);
         check_start(d);
         check_trust(d);
+        check_reading_key(d);
         readable = check_data(d);
         check_next(d);
         check_witnesses(d);

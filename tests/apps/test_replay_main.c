@@ -65,6 +65,7 @@ static const struct field fields[] = {
     PLAIN("at", audit.at),
     PLAIN("roles", audit.roles),
     PLAIN("genesis", audit.genesis),
+    PLAIN("reading-key", audit.reading_key),
     PLAIN("trusted-header", audit.trusted_header),
     PLAIN("trusted-state", audit.trusted_state),
     PLAIN("trusted-validators", audit.trusted_validators),

@@ -56,6 +56,26 @@ static void draw_number(uint8_t *out, size_t len)
     }
 }
 
+static void test_cipher(void **state)
+{
+    (void)state;
+    uint8_t key[32], nonce[24], tag[16], extra[48], plain[700], sealed[sizeof plain], got[sizeof plain];
+    for (size_t round = 0; round < 20000; round++) {
+        const size_t len = round % (sizeof plain + 1), extra_len = round % (sizeof extra + 1);
+        randombytes_buf(key, sizeof key);
+        randombytes_buf(nonce, sizeof nonce);
+        draw_number(extra, sizeof extra);
+        draw_number(plain, sizeof plain);
+        crypto_aead_xchacha20poly1305_ietf_encrypt_detached(sealed, tag, NULL, plain, len, extra, extra_len, NULL,
+                                                            nonce, key);
+        assert_true(portable_aead_open(got, sealed, len, tag, extra, extra_len, nonce, key));
+        assert_memory_equal(got, plain, len);
+
+        tag[round / 8 % sizeof tag] ^= (uint8_t)(1 << round % 8);
+        assert_false(portable_aead_open(got, sealed, len, tag, extra, extra_len, nonce, key));
+    }
+}
+
 static void draw_scalar(uint8_t out[32])
 {
     uint8_t wide[64] = {(uint8_t)randombytes_uniform(3)};
@@ -432,6 +452,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_hashes),
+        cmocka_unit_test(test_cipher),
         cmocka_unit_test(test_scalars),
         cmocka_unit_test(test_points),
         cmocka_unit_test(test_json),

@@ -6,6 +6,7 @@
 #include "log/sign.h"
 #include "verifier/portable/crypto.h"
 
+#define sodium_init()              0
 #define sodium_memzero(bytes, len) memset(bytes, 0, len)
 
 typedef struct portable_sha512 crypto_hash_sha512_state;
@@ -50,6 +51,14 @@ static inline int crypto_shorthash(uint8_t out[8], const uint8_t *bytes, size_t 
 
 #define crypto_scalarmult_ed25519_base_noclamp(out, scalar) portable_point_multiply(out, scalar, dsdn_curve_base)
 
+static inline int crypto_aead_xchacha20poly1305_ietf_decrypt(uint8_t *out, const void *out_len, const void *unused, const uint8_t *sealed, size_t len,
+                                                             const uint8_t *extra, size_t extra_len, const uint8_t *nonce, const uint8_t *key)
+{
+    enum { TAG_LEN = 16 };
+    if (out_len || unused) __builtin_trap();
+    return len >= TAG_LEN && portable_aead_open(out, sealed, len - TAG_LEN, sealed + len - TAG_LEN, extra, extra_len, nonce, key) ? 0 : -1;
+}
+
 /* The only variant of Base64 that is available. */
 enum base64_variant { sodium_base64_VARIANT_URLSAFE_NO_PADDING };
 
@@ -83,8 +92,7 @@ int crypto_generichash_update(crypto_generichash_state *s, const uint8_t *bytes,
 int crypto_generichash_final(crypto_generichash_state *s, uint8_t *out, size_t out_len);
 int crypto_aead_xchacha20poly1305_ietf_encrypt(uint8_t *out, void *out_len, const uint8_t *plain, size_t len, const uint8_t *extra,
                                                size_t extra_len, const void *unused, const uint8_t *nonce, const uint8_t *key);
-int crypto_aead_xchacha20poly1305_ietf_decrypt(uint8_t *out, void *out_len, void *unused, const uint8_t *sealed, size_t len,
-                                               const uint8_t *extra, size_t extra_len, const uint8_t *nonce, const uint8_t *key);
+void randombytes_buf(void *out, size_t len);
 int sodium_memcmp(const void *a, const void *b, size_t len);
 
 #endif

@@ -10,7 +10,7 @@ import {element, embedded, embeddedVerifier, filledIn, find, messageOf, outcomeB
 
 /** These depend on the machine, or on how the sender came to trust Celestia.  The page shows its own. */
 const OF_THE_RUN = ['capsule', 'source', 'program', 'check_again', 'seconds', 'events_per_second', 'peak_rss_bytes', 'apply_cpu_seconds', 'anchor', 'pins',
-  'votes', 'witnessed_height', 'exact_from_height'];
+  'votes', 'witnessed_height', 'exact_from_height', 'private'];
 /** So do these, and on the day.  The page says if it has replaced them. */
 const WORDS = /** @type {const} */ (['warnings', 'colour', 'title', 'summary', 'verdict']);
 const OF_THE_STATUS = ['ok', 'status', 'error', 'findings'], OF_THE_ASSURANCE = ['valid', 'complete', 'assurance', 'not_proven'];
@@ -62,6 +62,23 @@ async function consent(url) {
   return url;
 }
 
+/** A capsule never has the key of a private ledger. */
+async function chosenKey() {
+  const picker = find('reading-key', HTMLInputElement);
+  find('ask-key', HTMLElement).hidden = false;
+  while (!picker.files?.length) await new Promise((resolve) => { picker.addEventListener('change', resolve, {once: true}); });
+  find('ask-key', HTMLElement).hidden = true;
+  return picker.files[0];
+}
+
+/** A key that opens less than the sender's did refutes nothing, and one that opens more checks another claim. @param {Report} claim @param {Report} own */
+function checkKey({run: claimed}, {run: found}) {
+  if (!claimed.private) return;
+  if (!found.private) throw new Error(found.error?.message);
+  if (found.private.unread_from_height !== claimed.private.unread_from_height)
+    throw new Error(`your reading key ends on ${found.private.key_ends}, and the sender's ended on ${claimed.private.key_ends}; open this file again, and choose a key with that date`);
+}
+
 function savedArchive() {
   const archive = new Blob([...document.querySelectorAll('script.archive')].map(embedded));
   Object.assign(find('save', HTMLAnchorElement), {href: URL.createObjectURL(archive), hidden: !archive.size});
@@ -74,9 +91,11 @@ async function checkCapsule() {
   const source = url ? await consent(url) : savedArchive();
   if (source instanceof Blob && !source.size && isBadNews(claim))
     return verdictBox(claim.run, "This is the sender's verdict. This file contains no log, so the report below is only a claim.");
+  const readingKey = claim.run.private ? await chosenKey() : undefined;
   find('running', HTMLElement).hidden = false;
-  const own = await (await embeddedVerifier()).reportLog(source, {...filledIn(asked), name: 'log.dsdn', onProgress: showProgress});
+  const own = await (await embeddedVerifier()).reportLog(source, {...filledIn(asked), readingKey, name: 'log.dsdn', onProgress: showProgress});
   if (!own.spans) throw new Error(own.run.error?.message); // there is no report
+  checkKey(claim, own);
   return judge(claim, own);
 }
 

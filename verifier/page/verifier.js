@@ -90,6 +90,7 @@ const checks = {
     const asked = {genesis: typed('genesis'), genesisFile: find('genesis-file', HTMLInputElement).files?.[0], expectRoot: typed('root'),
       trustedHeader: typed('header'), from: typed('from'), to: typed('to'), preconfirmation: find('preconfirmations', HTMLInputElement).files?.[0],
       rules: find('rules', HTMLTextAreaElement).value, trustApprovers: typed('approvers').split(/[\s,]+/).filter(Boolean),
+      readingKey: find('reading-key', HTMLInputElement).files?.[0],
       require: /** @type {'authorised'} */ (find('require', HTMLSelectElement).value)};
     const log = await verifier.verifyLog(source, {...options, ...filledIn(asked)});
     const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.valid && log.verified;
@@ -180,6 +181,7 @@ function showForm() {
 /** The ID of the field that a file is for, by how it begins. @param {File} file */
 async function fieldFor(file) {
   const start = chosenKind() === 'log' ? await file.slice(0, 4096).text().catch(() => '') : '';
+  if (/^\s*dsdn-reading-key-/i.test(start)) return 'reading-key';
   if (!/^\s*[[{]/.test(start)) return 'file';
   return start.includes('"by_height"') ? 'preconfirmations' : start.includes('"GenesisDeclared"') || start.includes('"network_id"') ? 'genesis-file' : 'file';
 }
@@ -225,7 +227,7 @@ find('stop', HTMLElement).addEventListener('click', () => {
 for (const name of ['dragover', 'dragleave', 'drop'])
   document.addEventListener(name, (event) => {
     const transfer = event instanceof DragEvent ? event.dataTransfer : null;
-    if (!transfer?.types.includes('Files') || ['genesis-file', 'preconfirmations'].some((id) => event.target === find(id, HTMLElement))) return;
+    if (!transfer?.types.includes('Files') || ['genesis-file', 'reading-key', 'preconfirmations'].some((id) => event.target === find(id, HTMLElement))) return;
     event.preventDefault();
     find('drop', HTMLElement).classList.toggle('over', name === 'dragover');
     if (name === 'drop') void take([...transfer.files]);

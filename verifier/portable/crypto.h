@@ -1,5 +1,5 @@
-/* crypto.h: the parts of OpenSSL and libsodium that verification needs, in plain C.  They are for public data only: their running
- * time depends on their input.  tests/verifier/test_portable.c compares them with the libraries. */
+/* crypto.h: the parts of OpenSSL and libsodium that verification needs, in plain C.  All but the cipher are for public data only:
+ * their running time depends on their input.  tests/verifier/test_portable.c compares them with the libraries. */
 #ifndef DSDN_VERIFIER_PORTABLE_CRYPTO_H
 #define DSDN_VERIFIER_PORTABLE_CRYPTO_H
 
@@ -36,6 +36,10 @@ int portable_scalar_invert(uint8_t out[32], const uint8_t a[32]); /* -1 for zero
  * scalar's highest bit, and fails if the product is the identity. */
 int portable_point_add(uint8_t out[32], const uint8_t a[32], const uint8_t b[32]);
 int portable_point_multiply(uint8_t out[32], const uint8_t scalar[32], const uint8_t point[32]);
+
+/* Decrypts XChaCha20-Poly1305.  `extra` is the associated data, and `out` may be `sealed`.  False if the tag is wrong. */
+bool portable_aead_open(uint8_t *out, const uint8_t *sealed, size_t len, const uint8_t tag[16], const uint8_t *extra, size_t extra_len,
+                        const uint8_t nonce[24], const uint8_t key[32]);
 
 /* Base64 with the URL alphabet and without padding.  Encoding writes (4 * len + 2) / 3 digits and a zero byte.  Decoding returns
  * the number of bytes, or SIZE_MAX if the text is not canonical or has more than `cap` bytes. */

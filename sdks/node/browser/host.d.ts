@@ -53,6 +53,6 @@ export type Enough = (start: string, size: number) => boolean;
 export interface Internals {
   instantiate(module: WebAssembly.Module, platform: Platform): Promise<(job: Job, onProgress: (progress: Progress) => void) => Outcome>;
   optionList(given: Record<string, unknown>): [string, string][];
-  enoughOf: Record<'archive' | 'genesis' | 'preconfirmations', Enough>;
+  enoughOf: Record<'archive' | 'genesis' | 'preconfirmations' | 'readingKey', Enough>;
   untilEnough(pieces: AsyncIterable<Uint8Array>, isEnough: Enough): AsyncIterable<Uint8Array>;
 }

@@ -25,6 +25,8 @@ export interface LogOptions extends Options {
   genesis?: string;
   /** That network's genesis.json. If `genesis` is given too, the two must agree. */
   genesisFile?: Input;
+  /** The file with the reading key of a private ledger. Without it the status is 6, as it is if the check needs later days than it opens. */
+  readingKey?: Blob | Uint8Array | ArrayBuffer;
   /** Below this assurance `ok` is false. The default is `canonical` for a network on Celestia. */
   require?: 'consistent' | 'authorised' | 'included' | 'canonical';
   /** A Celestia header to trust, as HEIGHT:HASH. The default is the one in the genesis. */
@@ -120,6 +122,8 @@ export interface Result {
 export interface LogResult extends Result {
   /** True also if `ok` is false only because of misconduct, a change of rules or a preconfirmation. */
   valid?: boolean;
+  /** Only for a private ledger: the key's last day, and the first height that was needed and that it does not open. */
+  private?: {key_ends: string; unread_from_height: number | null};
   preconfirmations?: Preconfirmations;
   misconduct?: {total: number; known: number; cases: Misconduct[]};
   rule_changes?: {total: number; unacknowledged: number; changes: RuleChange[]};

@@ -4,7 +4,7 @@
 /** @import {Input, LogResult, Options, Progress, VerifyOptions} from './index.js' */
 /** @import {Enough, HostFile, HostRequest, Job, News, Outcome, Platform} from './host.js' */
 
-const DOWNLOAD_MAX = 2 ** 31, GENESIS_MAX = 2 ** 22, PROOF_MAX = 2 ** 16, PRECONFIRMATIONS_MAX = 2 ** 27;
+const DOWNLOAD_MAX = 2 ** 31, GENESIS_MAX = 2 ** 22, PROOF_MAX = 2 ** 16, READING_KEY_MAX = 2 ** 16, PRECONFIRMATIONS_MAX = 2 ** 27;
 const ARCHIVE_HEADER_LEN = 96;
 
 export class VerifierError extends Error {
@@ -309,6 +309,7 @@ export const enoughOf = {
   archive: (start, size) => size >= ARCHIVE_HEADER_LEN && !mayBeArchive(start),
   genesis: (_, size) => size > GENESIS_MAX,
   proof: (_, size) => size > PROOF_MAX,
+  readingKey: (_, size) => size > READING_KEY_MAX,
   preconfirmations: (_, size) => size > PRECONFIRMATIONS_MAX,
   anything: () => false,
 };
@@ -439,6 +440,7 @@ async function auditJob(call, source, options) {
   const name = folder ?? (file === '-' ? './-' : file); // "-" would mean standard input
   const inputs = folder ? [] : [{name, bytes: await bytesOf(source, enoughOf.archive, options)}];
   if (options.genesisFile) inputs.push({name: 'genesis.json', bytes: await bytesOf(options.genesisFile, enoughOf.genesis, {signal: options.signal})});
+  if (options.readingKey) inputs.push({name: 'reading.key', bytes: await bytesOf(options.readingKey, enoughOf.readingKey, {signal: options.signal})});
   if (options.preconfirmation) inputs.push({name: 'preconfirmation.json', bytes: await preconfirmationBytes(options.preconfirmation, options)});
   if (options.rules !== undefined) inputs.push({name: 'rules.txt', bytes: new TextEncoder().encode([options.rules].flat().join('\n'))});
   const given = {
@@ -446,6 +448,7 @@ async function auditJob(call, source, options) {
     json: true, 'check-again': call === 'log', genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
     'trusted-header': options.trustedHeader, from: options.from, to: options.to, timeout: options.timeout, mirror: options.mirrors,
     require: options.require, preconfirmation: options.preconfirmation && 'preconfirmation.json', 'allow-rejected': options.allowRejected,
+    'reading-key': options.readingKey && 'reading.key',
   };
   return {call, texts: [name], inputs, options: optionList(given), needsNetwork: Boolean(folder)};
 }
@@ -478,6 +481,7 @@ const PINS = {
 /** @type {Record<string, Kind>} */
 const LOG_OPTIONS = {
   ...COMMON_OPTIONS, ...PINS, from: TEXT, to: TEXT, name: ANY_TEXT,
+  readingKey: ['the bytes of the key\'s file', (value) => isInput(value) && !isUrl(value)], // the text of a key must not become a request
   mirrors: ['an array of URLs', (value) => [value].flat().every(isUrl)],
   rules: ['the text of a list, or an array of hashes', (value) => [value].flat().every(ANY_TEXT[1])],
   trustApprovers: ['an array of keys', (value) => Array.isArray(value) && value.every(TEXT[1])],

@@ -11,6 +11,7 @@ import {enoughOf, openScratch, optionList, runInThread, untilEnough} from './nod
 /** @type {Record<string, {doc: string, value?: string, short?: string, multiple?: boolean}>} */
 const OPTIONS = {
   genesis: {value: 'FILE|HASH', doc: 'the network that SOURCE must belong to'},
+  'reading-key': {value: 'FILE', doc: 'the key that opens a private ledger up to a date'},
   'trusted-header': {value: 'HEIGHT:HASH', doc: "Celestia header to trust (default: the genesis')"},
   'expect-root': {value: 'HEX', doc: 'exit with status 3 unless this is the state root'},
   require: {value: 'LEVEL', doc: 'accept this assurance, and no less; authorised needs no proofs and no --genesis'},
@@ -118,7 +119,7 @@ async function verify(args, signal) {
   /** @type {[string, import('./host.js').Enough][]} */
   const lists = [values.known, values.rules].map((name) => [String(name ?? ''), (_, size) => size > KNOWN_MAX]);
   const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], ...lists,
-    [String(values.preconfirmation ?? ''), enoughOf.preconfirmations]], signal);
+    [String(values.preconfirmation ?? ''), enoughOf.preconfirmations], [String(values['reading-key'] ?? ''), enoughOf.readingKey]], signal);
   const {note, progress} = standardError();
   const outcome = await runInThread(await compileModule(), {call: 'log', texts: [source], inputs: [], options},
     {signal, onNote: note, onProgress: values.quiet ? undefined : progress}, {copies});
