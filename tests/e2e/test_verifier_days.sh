@@ -11,7 +11,7 @@ work=$(in_memory)
 trap clean_up EXIT
 cd "$work" && mkdir tmp || exit 1
 export HOME=$work TMPDIR=$work/tmp
-needs node npm jq bench-old-network "$dist/verify.js"
+needs node npm jq python3 bench-old-network "$dist/verify.js"
 
 # With --committee, a batch is final after a few of these slow blocks, so days can be finished.
 ends 0 bench-old-network net --days 6 --time-step 3600000 --validators 4 --keep-for 0 --committee
@@ -72,5 +72,22 @@ if can_run "the page" browser; then
     ends 0 dsdn-replay capsule net/days "${named[@]}" --to "$(day 2)T12:00Z" -o noon.html
     refuses 1 "expects" dsdn-replay capsule log.dsdn --from checkpoint:file -o checkpoint.html
     node "$tests_folder/browser/verifier_days.js" "$dist" chromium || fail "days in Chromium"
+fi
+
+if can_run "a private ledger" wasi; then
+    succeeds env no_proxy='*' python3 -B "$tests_folder/matrix/private_ledger.py"
+    for command in "dsdn-replay --verify" dsdn-verify; do
+        read -ra words <<<"$command"
+        ends 0 "${words[@]}" private/days --genesis private/genesis.json --reading-key <(cat private/reading.key)
+        refuses 6 "pass its key with --reading-key" "${words[@]}" private/days --genesis private/genesis.json
+        for public in net/days log.dsdn; do
+            refuses 1 "this log is public" "${words[@]}" "$public" "${named[@]}" --reading-key private/reading.key
+        done
+    done
+    cd private || exit 1
+    node "$tests_folder/browser/verifier_private.js" "$dist" node || fail "a private ledger in Node"
+    if can_run "its page" browser; then
+        node "$tests_folder/browser/verifier_private.js" "$dist" chromium || fail "a private ledger in Chromium"
+    fi
 fi
 exit $failed

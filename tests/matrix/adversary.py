@@ -26,7 +26,7 @@ import programs
 from answers import Answer, Auditor, takes, true_facts
 from campaign import ARCHIVES, DIRECTORIES, FACTORS, SERVERS, Case, honest_cases, hostile_cases, is_possible
 from commands import differences
-from history import DAYS, HEIGHTS_A_DAY, date_of
+from history import DAYS, HEIGHTS_A_DAY, Private, date_of
 from matrix import ROOT, complain, write_keys
 from oracle import DAMAGED, FALSE, Facts
 from tampering import WITH_THE_KEY, Adversary, Copy, Writer, honest_copy, is_sound, reach
@@ -128,12 +128,20 @@ class Trial:
         else:
             self.copy = Adversary(truth, dice, self.cut, self.period.end).tamper(case.batches, case.proofs)
         self.pruned_at = dice.choice(truth.books.declared[: 1 if case.is_honest else 2]) + 1
-        self.auditor = Auditor(truth, self.pruned_at if case.source == "pruned" else 1)
+        self.auditor = Auditor(truth, self.pruned_at if case.source == "pruned" else 1, self.opener())
         self.prunes_proofs = case.source == "pruned" and dice.random() < 0.5
         self.copy = self.as_stored(self.copy)
         self.pipes_an_export = dice.random() < 0.5
         self.younger_head = dice.randint(4, self.cut)
         self.options = self.period.options | self.pins() | self.other_options()
+
+    def opener(self) -> tuple[str, ...]:
+        """An honest case gets the shortest key that must do.  In a hostile one, the key may end before the period does."""
+        books = self.truth.books
+        if not isinstance(books, Private) or (self.case.is_honest and self.case.end == "none"):
+            return books.opener
+        days_later = 1 if self.case.is_honest else self.dice.choice([0, 1, 1, DAYS])
+        return "--reading-key", str(books.key_until(min(self.period.day + days_later, DAYS)))
 
     def as_stored(self, copy: Copy) -> Copy:
         """Without what this kind of source does not have."""
@@ -178,7 +186,7 @@ class Trial:
         name = f"{self.truth.web}/{path}" if source == "url" else str(path)
         if self.case.conversion != "none":  # if that fails, the adversary hands over what it has
             converted = path.with_name(f"converted-{len(self.auditor.story)}.dsdn")
-            if not self.auditor.run("dsdn-replay", self.case.conversion, name, "-o", converted).returncode:
+            if not self.auditor.run("dsdn-replay", self.case.conversion, name, "-o", converted, *self.truth.books.opener).returncode:
                 name = str(converted)
         return ("-", Path(name)) if source == "pipe" else (name, None)
 
@@ -300,6 +308,11 @@ def extent(facts: Facts) -> int:
 # ---- the run ----
 
 
+def compile_club() -> None:
+    sdk, club = ROOT / "sdks/ledger/c", ROOT / "tests/e2e/club"
+    programs.output_of("clang", f"@{sdk}/flags.txt", f"-I{sdk}", f"-I{ROOT}", f"-I{club}", club / "club.c", "-o", "club.wasm")
+
+
 def too_rare(passed: Counter[tuple[str, str]], factors: dict[str, list[str]]) -> list[str]:
     wanted = [(factor, value) for factor, values in factors.items() for value in values if is_possible({factor: value})]
     return [f"{factor}={value}: {passed[factor, value]}" for factor, value in wanted if passed[factor, value] < PASSES_MIN]
@@ -354,8 +367,7 @@ def main() -> int:
     os.environ.update(PATH=f"{programs_folder}:{os.environ['PATH']}", HOME=str(folder), TMPDIR=str(folder), no_proxy="*")
     write_keys()
     if not options.no_ledger:
-        sdk, club = ROOT / "sdks/ledger/c", ROOT / "tests/e2e/club"
-        programs.output_of("clang", f"@{sdk}/flags.txt", f"-I{sdk}", f"-I{ROOT}", f"-I{club}", club / "club.c", "-o", "club.wasm")
+        compile_club()
     for command in "capsule", "npm":
         if not is_possible({"command": command}):
             print(f"[  SKIPPED ] command={command} (needs the browser verifier{', and Node' * (command == 'npm')})")

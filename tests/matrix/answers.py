@@ -141,9 +141,9 @@ def browse(*command: object, input: bytes) -> subprocess.CompletedProcess[bytes]
 class Auditor:
     """Runs commands, and keeps their lines for a failure's message."""
 
-    def __init__(self, truth: Truth, batch: int) -> None:
-        """`batch` has events, and is near the start of the source."""
-        self.truth, self.batch = truth, batch
+    def __init__(self, truth: Truth, batch: int, opener: tuple[str, ...]) -> None:
+        """`batch` has events, and is near the start of the source.  `opener` names the auditor's reading key, if it needs one."""
+        self.truth, self.batch, self.opener = truth, batch, opener
         self.story: list[str] = []
 
     def run(self, *words: object, piped: Path | None = None) -> subprocess.CompletedProcess[bytes]:
@@ -153,15 +153,15 @@ class Auditor:
 
     def finish_shards(self, plan: Path, planned: bytes, options: dict[str, str]) -> subprocess.CompletedProcess[bytes]:
         for task in range(int(re.findall(r"^tasks: +(\d+)", planned.decode(), re.M)[0])):
-            self.run("dsdn-replay", "shard", "run", plan, task, "--jobs", 1)
+            self.run("dsdn-replay", "shard", "run", plan, task, "--jobs", 1, *self.opener)
         required = ["--require", options["--require"]] if "--require" in options else []
-        return self.run("dsdn-replay", "shard", "merge", plan, "--json", *required)
+        return self.run("dsdn-replay", "shard", "merge", plan, "--json", *required, *self.opener)
 
     def ask(self, command: str, source: str, options: dict[str, str], out: Path, piped: Path | None = None) -> Answer:
         books = self.truth.books
         words = COMMANDS[command].format(source=source, out=out, table=books.table, account=books.account, batch=self.batch).split()
         words += [word for pair in options.items() for word in pair]
-        done = self.run(*(["node", npm_command()] if command == "npm" else ["dsdn-replay"]), *words, piped=piped)
+        done = self.run(*(["node", npm_command()] if command == "npm" else ["dsdn-replay"]), *words, *self.opener, piped=piped)
         if command == "shard" and not done.returncode:
             done = self.finish_shards(out, done.stdout, options)
         facts = {} if done.returncode else read_facts(self.truth, command, done.stdout, out)

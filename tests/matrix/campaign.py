@@ -19,7 +19,7 @@ FOLDERS = {"days", "url"}
 SERVERS = {"node", "ticket"}  # they have true heights, and withhold those above STALLED_HEAD
 
 FACTORS = {
-    "log": ["network", "ledger"],
+    "log": ["network", "ledger", "private"],
     "source": sorted(ARCHIVES | DIRECTORIES | FOLDERS | SERVERS),
     "command": list(COMMANDS),
     "end": ["none", "date", "time", "seq", "height"],
@@ -94,7 +94,8 @@ def is_possible(row: Row) -> bool:
     """Whether the command line is free of usage errors.  Factors that are missing are taken to fit."""
     source, command, pins = row.get("source"), row.get("command"), row.get("pins", "")
     given = {factor for factor in ("start", "state", "require", "conversion") if row.get(factor, "none") != "none"}
-    if (source, row.get("log")) == ("ticket", "ledger") or ("conversion" in given and source in SERVERS | {"pruned", "archive"}):
+    is_ledger = row.get("log", "network") != "network"
+    if (source == "ticket" and is_ledger) or ("conversion" in given and source in SERVERS | {"pruned", "archive"}):
         return False
     if source in SERVERS and pins == "recent header":
         return False  # the audit would wait for that height
@@ -107,7 +108,7 @@ def is_possible(row: Row) -> bool:
     unfit = {
         "npm": source in DIRECTORIES | SERVERS or not programs.npm_command(),
         "capsule": source in SERVERS or not has_capsules(),
-        "audit": row.get("log") == "ledger",
+        "audit": is_ledger,
         "replay": "require" in given,  # it does not check enough for any level
         "shard": not is_shard_possible(row),
         "sample": source in FOLDERS | SERVERS | {"pipe"} or pins not in ("", "genesis") or bool(given & {"start", "state"}),

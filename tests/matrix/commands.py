@@ -27,7 +27,7 @@ OF_THE_MACHINE = {"seconds", "events_per_second", "peak_rss_bytes", "apply_cpu_s
 
 # The steps of `shard` that take an option.  All others are the plan's.
 SHARD_STEPS = {
-    **dict.fromkeys(["--catalogue", "--jobs"], ("plan", "run", "merge")),
+    **dict.fromkeys(["--catalogue", "--jobs", "--reading-key"], ("plan", "run", "merge")),
     **dict.fromkeys(["--expect-plan", "--source", "--state-dir"], ("run", "merge")),
     **dict.fromkeys(["--expect-root", "--known", "--max-errors", "--rules", "--state", "--trust-approver", "--workers"], ("merge",)),
     "--require": ("plan", "merge"),

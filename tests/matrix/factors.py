@@ -8,7 +8,7 @@ import random
 from typing import NamedTuple
 
 from covering import Row, cover
-from history import Ledger
+from history import Ledger, Private
 from programs import options_of, run
 
 Needs = dict[str, set[str]]  # the values that other factors may have
@@ -76,6 +76,7 @@ FAULTS = {
     "ledger's wrong root": Fault("ledger", "wrong_root", needs={"source": ALL - FROM_PEER}),
     "ledger's double signature": Fault("ledger", "double_signature", needs={"source": ALL - FROM_PEER}),
     "ledger's breaches": Fault("ledger", "breaches", needs={"source": ALL - FROM_PEER}),
+    "private ledger's late rival": Fault("private", "late_rival", needs={"source": ALL - FROM_PEER}),
 }
 NETWORKS = {name for name, fault in FAULTS.items() if fault.kind == "network"}
 UNDAMAGED = {name for name, fault in FAULTS.items() if fault.copy == "grown"}
@@ -169,6 +170,8 @@ PINNED = [
     {"fault": "ledger's breaches", "source": "days", "command": "verify", "period": "whole", "saved": "nothing", "threads": "3"},
 ]
 
+PINNED += [{"fault": "private ledger's late rival", "source": source, "command": "shard"} for source in ("node", "days", "recording")]
+
 # Ranges that write a log.  With the fault "none", they must really be joined.
 HEAD_STARTS = [
     {"source": "ticket", "command": "verify", "period": "whole", "saved": "nothing"},
@@ -259,5 +262,7 @@ def arguments_of(case: Case) -> list[str]:
     if case.source in UNPROVEN and "--require" not in words:
         words += ["--require", "authorised"]
     if case.fault not in NETWORKS:
-        words += Ledger.rules
+        words += Ledger.catalogue
+    if FAULTS[case.fault].kind == "private":
+        words += Private.opener
     return [SOURCES[case.source] if word == "{source}" else word for word in words]

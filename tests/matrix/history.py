@@ -22,6 +22,7 @@ from typing import NamedTuple
 import wire
 from files import write_archive
 from programs import NAMESPACE, Celestia, output_of
+from sealing import DAY_MS, ReadingKey, blob_head
 from wire import TOKEN, Batch, Signer, key
 
 DAYS, HEIGHTS_A_DAY = 5, 12
@@ -51,7 +52,8 @@ class Misconduct(NamedTuple):
 class History:
     """Writes genesis.json, and posts the log."""
 
-    rules: tuple[str, ...] = ()  # options that every command needs
+    catalogue: tuple[str, ...] = ()  # options that name its rules
+    opener: tuple[str, ...] = ()  # and its reading key
     validators: list[str] = []
     account: str  # who receives all payments
     first_balance: int
@@ -82,6 +84,11 @@ class History:
         self.genesis = Path("founded/genesis.bin").read_bytes()
         self.network = wire.tagged("dsdn/genesis/1", self.genesis)
         self.play()
+
+    @property
+    def rules(self) -> tuple[str, ...]:
+        """The options that every command needs."""
+        return *self.catalogue, *self.opener
 
     def found(self) -> dict[str, object]:
         raise NotImplementedError
@@ -156,13 +163,17 @@ class History:
             sequencer = [] if self.deed == "wrong_root" and due == self.disputed else [None]
             self.declare(due, [*sequencer, *self.validators[:3]])
 
+    def blobs_of(self, batches: list[Batch]) -> list[bytes]:
+        """For the next block."""
+        return [batch.blob for batch in batches] or [b"not a batch"]
+
     def post(self, height: int) -> None:
         for batch in self.unposted:
             self.heights[batch.hash] = height
             first = self.headers.setdefault((batch.sequence, self.signer.epoch), batch)
             if first is not batch and abs(first.origin.height - batch.origin.height) <= ORIGIN_LAG_MAX:
                 self.misconduct.append(Misconduct("double_signature", key("sequencer").hex(), batch.sequence, height))
-        self.chain.post([batch.blob for batch in self.unposted] or [b"not a batch"])
+        self.chain.post(self.blobs_of(self.unposted))
         self.unposted = []
 
     def play(self) -> None:
@@ -289,14 +300,14 @@ class Ledger(History):
     """With the rules of tests/e2e/club.  Member 1 pays member 2."""
 
     JOINED, PAID, GIFT = 0x1E01, 0x1E02, 1000
-    rules = ("--catalogue", "../club.so")
+    catalogue = ("--catalogue", "../club.so")
     account = "2"
     first_balance = 0
     balance_query = "SELECT cash FROM member WHERE number = 2"
 
     def found(self) -> dict[str, object]:
         options = f"--network matrix --key ../sequencer.key --da {self.chain.source}?namespace={NAMESPACE.hex()} -o genesis.json"
-        output_of("dsdn-coordinator", "init", *self.rules, *options.split())
+        output_of("dsdn-coordinator", "init", *self.catalogue, *options.split())
         written = json.loads(Path("genesis.json").read_text())["payload"]
         return {**written, **common_members(self.parameters), "genesis_time": str(self.chain.head.time_ms)}
 
@@ -321,3 +332,37 @@ class Ledger(History):
         for event in events:
             self.misconduct.append(Misconduct("breach", None, len(self.log), len(self.log)))
             self.add(self.signed("payer", event))
+
+
+class Private(History):
+    """Makes a ledger private.  Each of its blocks also has blobs that must not count."""
+
+    key_file = Path("reading.key")
+    opener = ("--reading-key", str(key_file))
+
+    def found(self) -> dict[str, object]:
+        first = self.chain.head.time_ms // DAY_MS
+        self.master = ReadingKey(first, first + DAYS + 2, self.dice.randbytes(32))
+        self.master.write(self.key_file)
+        return self.master.seal_genesis({**super().found(), "quorum_members": [], "quorum_threshold_pct": 0})
+
+    def key_until(self, day: int) -> Path:
+        """The ledger's first day is 0."""
+        return self.master.until(self.master.first + day).write(Path(f"until-day-{day}.key"))
+
+    def sealed(self, batch: Batch, days_later: int = 0) -> bytes:
+        return self.master.seal_batch(self.network, batch.origin.time_ms // DAY_MS + days_later, batch.data)
+
+    def blobs_of(self, batches: list[Batch]) -> list[bytes]:
+        """If the rival counted, the sequencer would have signed twice."""
+        rival = wire.batch(
+            self.network, self.log[-1], self.chain.head, self.signer, [wire.by_sequencer(wire.checkpoint_declared(0, bytes(32)))]
+        )
+        today = rival.origin.time_ms // DAY_MS
+        junk = [blob_head(self.network, day) + bytes(400) for day in (0, today, today + 1, 2**32 - 1)]
+        misdated = [self.sealed(rival, days) for days in (-1, 1) if today + days >= self.master.first]
+        return [*junk, rival.data, wire.flipped(self.sealed(rival), -1), *misdated, *map(self.sealed, batches)]
+
+
+class PrivateLedger(Private, Ledger):
+    pass

@@ -4,6 +4,7 @@ factors.py    what is crossed                       history.py   the logs, and w
 oracle.py     what each case must report            sources.py   their copies, and damage to those
 commands.py   runs a case                           outputs.py   reads its result
 check_options.py   no option of dsdn-replay is left out
+short_keys.py      a private ledger, without the key that opens all of it
 """
 
 from __future__ import annotations
@@ -21,12 +22,14 @@ from pathlib import Path
 import programs
 from commands import Trial
 from factors import FAULTS, FROM_PEER, Case, has_capsules, npm_plan, plan
-from history import DAYS, HEIGHTS_A_DAY, LONG, SHORT, Ledger, Network, date_of
+from history import DAYS, HEIGHTS_A_DAY, LONG, SHORT, Ledger, Network, PrivateLedger, date_of
 from oracle import Oracle
+from short_keys import complaints_about_private_ledger
 from sources import Publisher
 from wire import key, sha
 
 DAY_MS = 86_400_000
+KINDS = {"network": Network, "ledger": Ledger, "private": PrivateLedger}
 ROOT = Path(__file__).resolve().parents[2]
 
 
@@ -55,7 +58,7 @@ def try_history(kind: str, deed: str, interval: int, cases: dict[int, Case], see
     with contextlib.ExitStack() as stack:
         # A Celestia node is refused if the trusted header is a week old, so the dates cannot be fixed.
         chain = stack.enter_context(programs.celestia(date_of(1000 * time.time() - DAYS * DAY_MS), DAY_MS // HEIGHTS_A_DAY))
-        history = (Ledger if kind == "ledger" else Network)(chain, deed, interval, random.Random(f"{seed} {kind} {deed}"))
+        history = KINDS[kind](chain, deed, interval, random.Random(f"{seed} {kind} {deed}"))
         publisher = Publisher(history)
         for copy in sorted({"young", "grown"} | {FAULTS[case.fault].copy for case in cases.values()}):
             publisher.publish(copy)
@@ -76,6 +79,9 @@ def try_history(kind: str, deed: str, interval: int, cases: dict[int, Case], see
                 failures += 1
                 commands = [" ".join(["$ dsdn-replay", *command["arguments"]]) for command in trial.record]
                 complain(f"#{number} {case}", [f"$ cd {Path.cwd()}", *commands, *trial.complaints])
+        if kind == "private" and (complaints := complaints_about_private_ledger(oracle, servers)):
+            failures += 1
+            complain("a key that is missing or short", [f"$ cd {Path.cwd()}", *complaints])
         return failures
 
 

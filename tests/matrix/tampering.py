@@ -248,7 +248,8 @@ class Writer:
         if first or (declared and self.copy.has_forged_checkpoints):
             file = self.path.with_suffix(".checkpoint")
             root = self.checkpoint(first - 1 if first else declared[-1], file)
-            output_of("dsdn-replay", "checkpoint", "import", file, self.path / "log", "--expect-root", root, statuses=(0, 3, 4))
+            options = "--expect-root", root, *self.truth.books.opener
+            output_of("dsdn-replay", "checkpoint", "import", file, self.path / "log", *options, statuses=(0, 3, 4))
         if first:
             shutil.rmtree(self.path / "log/segments")
             files.write_log(self.path / "log", self.genesis, self.batches, first)

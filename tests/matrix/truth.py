@@ -18,7 +18,7 @@ import files
 import programs
 import wire
 from bank import SEQUENCER_CHANGED
-from history import DAYS, GROWN_HEAD, HEIGHTS_A_DAY, VALIDATORS, History, Ledger, Network, date_of
+from history import DAYS, GROWN_HEAD, HEIGHTS_A_DAY, VALIDATORS, History, Ledger, Network, Private, date_of
 from programs import Celestia, output_of
 from wire import Batch, Block, Signer
 
@@ -85,7 +85,8 @@ class Books(History):
     def takeover_batch(self, origin: Block, heir: Signer) -> Batch:
         raise NotImplementedError
 
-    def displace_last_batch(self, origin: Block) -> None:
+    def fail_over(self, origin: Block) -> None:
+        """Displaces the last batch."""
         del self.log[-1]
         self.nonces["payer"] = self.standings[self.log[-1].hash].nonce
         heir = heir_of(self.signer)
@@ -99,13 +100,13 @@ class Books(History):
             after_contested_midnight = min((height - midnight_after(day) for day in CONTESTED_DAYS), key=abs)
             if after_contested_midnight == FORK_WINDOW:
                 evening = self.chain.blocks[height - FORK_WINDOW - 1]
-                self.displace_last_batch(evening)
-                self.pay(evening, next(amounts))
+                self.fail_over(evening)
+                self.pay(self.log[-1].origin, next(amounts))
             if after_contested_midnight == 1 or abs(after_contested_midnight) >= FORK_WINDOW:
                 self.pay(self.chain.head, next(amounts))
             if height % HEIGHTS_A_DAY == HEIGHTS_A_DAY // 2 + 1:
                 self.declare((len(self.log) - 1) // ATTEST_EVERY * ATTEST_EVERY, [None, *self.validators])
-            self.posts[height] = [batch.blob for batch in self.unposted] or [b"not a batch"]
+            self.posts[height] = self.blobs_of(self.unposted)
             self.chain.post(self.posts[height])
             self.log_at[height], self.unposted = self.log[:], []
 
@@ -126,7 +127,7 @@ class NetworkBooks(Books, Network):
 class LedgerBooks(Books, Ledger):
     """Its rules are WebAssembly, so that Node and capsules can run them."""
 
-    rules = ("--catalogue", "../club.wasm")
+    catalogue = ("--catalogue", "../club.wasm")
     table, balance_column, amount_path = "member", "cash", ("cents",)
     theft = {b"\1": -LARGE_PAYMENT, b"\2": LARGE_PAYMENT}
 
@@ -140,6 +141,17 @@ class LedgerBooks(Books, Ledger):
         return wire.batch(self.network, self.log[-1], origin, heir, [self.naming_standby_of(heir)])
 
 
+class PrivateBooks(Private, LedgerBooks):
+    def fail_over(self, origin: Block) -> None:
+        """Without a quorum, the standby cannot displace a batch, and comes after it."""
+        heir = heir_of(self.signer)
+        batch, self.signer = self.takeover_batch(self.chain.head, heir), heir
+        self.append(batch)
+
+
+BOOKS = {"network": NetworkBooks, "ledger": LedgerBooks, "private": PrivateBooks}
+
+
 class Chain(NamedTuple):
     """What can be copied from a Celestia node."""
 
@@ -147,8 +159,8 @@ class Chain(NamedTuple):
     commits: dict[int, bytes]
 
     @classmethod
-    def of(cls, node: Celestia) -> Chain:
-        output_of("dsdn-replay", "record", node.source, *"--genesis genesis.json --force -o recorded.dsdn".split())
+    def of(cls, node: Celestia, books: Books) -> Chain:
+        output_of("dsdn-replay", "record", node.source, *"--genesis genesis.json --force -o recorded.dsdn".split(), *books.opener)
         proofs = {height: files.with_commit(proof, None) for height, proof in files.read_proofs(Path("recorded.dsdn")).items()}
         return cls(proofs, {height: node.commit(height) for height in proofs})
 
@@ -160,8 +172,8 @@ class Truth:
         self.first_date = date_of(1000 * time.time() - DAYS * DAY_MS)  # a node is refused if the trusted header is a week old
         self.witness = stack.enter_context(self.celestia("witness"))
         self.blocks = self.witness.blocks
-        self.books = (LedgerBooks if kind == "ledger" else NetworkBooks)(self.witness, dice)
-        self.chain = Chain.of(self.witness)
+        self.books = BOOKS[kind](self.witness, dice)
+        self.chain = Chain.of(self.witness, self.books)
 
         self.roots: dict[bytes, str] = {}  # by the hash of a batch
         self.note_roots(self.books.log, "--keep-checkpoints", "checkpoints")
@@ -171,7 +183,7 @@ class Truth:
         self.counterfeit_from = midnight_after(COUNTERFEIT_DAY) - dice.randint(1, 4)
         with self.celestia("counterfeit") as node:
             self.counterfeit_log = self.play_counterfeit(node)
-            self.counterfeit = Chain.of(node)
+            self.counterfeit = Chain.of(node, self.books)
         self.stalled = stack.enter_context(self.celestia("stalled"))
         self.repeat_posts(self.stalled, STALLED_HEAD)
         self.ticket = stack.enter_context(programs.peer(Path("peer"), self.stalled)) if kind == "network" else None
@@ -191,14 +203,14 @@ class Truth:
         log = self.books.log_at[node.head.height][:]
         while node.head.height < HEAD:
             log.append(self.books.next_batch(log[-1], node.head, 11))
-            node.post([log[-1].blob])
+            node.post(self.books.blobs_of(log[-1:]))
         return log
 
     def note_roots(self, log: list[Batch], *options: str) -> None:
         """From a serial replay of batches that nobody has tampered with."""
         files.write_archive(Path("so-far.dsdn"), self.books.genesis, log, {})
         serial = "--genesis genesis.json --require authorised --jobs 1 --root-every 1 --events-out roots.ndjson --force"
-        output_of("dsdn-replay", "--verify", "so-far.dsdn", *serial.split(), *options)
+        output_of("dsdn-replay", "--verify", "so-far.dsdn", *serial.split(), *options, *self.books.opener)
         lines = map(json.loads, Path("roots.ndjson").read_text().splitlines())
         self.roots.update({log[line["seq"]].hash: line["root"] for line in lines if line["kind"] == "root"})
 
