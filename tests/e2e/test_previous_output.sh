@@ -26,6 +26,7 @@ cp network/log.dsdn damaged.dsdn && flip damaged.dsdn 300000
 tar -xzf "$stored/audit-0.3.0.tar.gz" days
 cp "$stored/ledger-0.4.0.dsdn" ledger.dsdn # its first rules break the books in batch 2
 "$old/dsdn-replay" --verify ledger.dsdn 2>/dev/null | sed -n 's/^ *ID \([0-9a-f]*\) .*/\1/p' >known.txt
+"$old/dsdn-replay" --verify ledger.dsdn 2>/dev/null | sed -n 's/.* WebAssembly \([0-9a-f]*\),.*/\1/p' >rules.txt
 "$old/dsdn-replay" audit network/log.dsdn --quiet >records.jsonl
 make_input generate --seed 1 --events 300 --events-per-batch 10 --protocol 1.0.0 -o protocol-1.dsdn
 make_input generate --seed 1 --events 300 --events-per-batch 10 --protocol 7.0.0 -o protocol-7.dsdn
