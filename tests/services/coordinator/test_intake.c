@@ -113,6 +113,8 @@ static int begin(void **unused)
     c.seq.hooks = coordinator_hooks;
     memset(&mock, 0, sizeof mock);
     memset(bundles, 0, sizeof bundles);
+    static const struct service service = {.name = "coordinator"};
+    c.seq.host.service = &service;
     c.seq.lines = noted_lines();
     c.seq.host.has_state = true;
     c.seq.serve.queue.sequencer = &c.seq;
