@@ -192,6 +192,21 @@ static bool read_founder(void *self, const char *t)
     return add_key(&network_of(self)->founders, GENESIS_KEYS_MAX, t);
 }
 
+static struct approver_options *approvers_of(void *self)
+{
+    return &network_of(self)->approvers;
+}
+
+static bool read_approver(void *self, const char *t)
+{
+    return approver_options_add(approvers_of(self), t);
+}
+
+static bool read_notice(void *self, const char *t)
+{
+    return approver_options_set_notice(approvers_of(self), t);
+}
+
 static bool read_validator(void *self, const char *t)
 {
     return add_key(&network_of(self)->validators, GENESIS_KEYS_MAX, t);
@@ -261,9 +276,21 @@ static const struct cli_option options[] = {
      "Events that store or delete files count as one sixteenth, and a node's first proofs do "
      "not count.", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
-     "move a network that has no founders, such as a devnet, to protocol 8.0.0, or a ledger to its newest rules; upgrade all programs first", NULL},
+     "move a network that has no founders, such as a devnet, to protocol 8.0.0, or a ledger to its newest rules; upgrade all programs first\n"
+     "A ledger keeps its old rules until its approvers have consented to the module.", NULL},
     {"adopt-references", 0, CLI_FLAG, NULL, AT(run.adopt_references), 0, 0, RUN | SERVE, NULL, NULL,
      "make a ledger of release 0.5.0 or earlier remember references, for good; update all its readers first", NULL},
+    {"adopt-approvers", 0, CLI_FLAG, NULL, AT(run.adopt_approvers), 0, 0, RUN | SERVE, NULL, NULL,
+     "make a ledger of release 0.5.0 or earlier need consent to new rules, for good; update all its readers first\n"
+     "The options --approver, --approvals and --notice say whose, as they do for init.", NULL},
+    {"approver", 0, CLI_READS, "PUBLIC_KEY[,...]", 0, 0, 0, INIT | RUN | SERVE, NULL, NULL,
+     "a key that approves a ledger's new rules; may be repeated, for up to 64 (the founders, or else a new approver.key beside --key)\n"
+     "The sequencer and its standby cannot be approvers.", read_approver},
+    {"approvals", 0, CLI_SMALL, "N", AT(network.approvers.named.threshold), 1, DSDN_APPROVERS_MAX, INIT | RUN | SERVE, NULL, NULL,
+     "how many of the approvers must approve (a majority)", NULL},
+    {"notice", 0, CLI_READ, "DURATION", 0, 0, 0, INIT | RUN | SERVE, NULL, NULL,
+     "how long those approvals must stand before they take effect, such as 36h, or 0 (7d)\n"
+     "All approvers together can waive it.", read_notice},
     {"standby", 0, CLI_READ, "PUBLIC_KEY|none", 0, 0, 0, RUN | SERVE, NULL, NULL,
      "announce the key that may replace a ledger's sequencer, or withdraw it\n"
      "Without this option, the announcement stays as it is.", read_standby},
@@ -407,8 +434,8 @@ static const struct cli_option options[] = {
      "with --committee: each member's initial stake as a validator, at level 1 or 2 (that of a public profile, or 0)", read_stake},
     {"founder", 0, CLI_READS, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of a founder, 64 hex digits; repeat for each founder. A majority of them decides (a public profile's validators, or the sequencer; none on a devnet)\n"
-     "The founders decide on nodes, parameters and protocol versions. The founders of a ledger have only "
-     "the rights that its rules give them.",
+     "The founders decide on nodes, parameters and protocol versions. The founders of a ledger are its "
+     "approvers, unless --approver names others, and have the rights that its rules give them.",
      read_founder},
     {"validator", 0, CLI_READS, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of a member of the quorum, which certifies batches while Celestia is unavailable; repeat for each member",
@@ -628,6 +655,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     const char *name = missing(self, command->bit);
     (void)arguments;
     if (name) return dsdn_fail(error, DSDN_E_USAGE, "%s is needed; see dsdn-coordinator --help", name);
+    if (o->adopt_approvers) o->approvers = approvers_of(self);
     int rc = command->bit == SERVE ? check_serve(self, error) : DSDN_OK;
     if (!rc) rc = cli_load_catalogues(1, error);
     if (!rc) rc = dsdn_typed_keep(&o->host.genesis, DSDN_GENESIS_MAX, error);
@@ -649,6 +677,8 @@ static const struct cli_scope scopes[] = {
     {SAMPLE, "--genesis --per-bundle", NULL, "--shape"},
     {INIT, "--protocol --no-recovery", NULL, "--catalogue"},
     {INIT, "--private --public", "--catalogue", NULL},
+    {INIT, "--approver --approvals --notice", "--catalogue", NULL},
+    {RUN | SERVE, "--approver --approvals --notice", "--adopt-approvers", NULL},
     {INIT, "--stake", "--committee", NULL},
     {INIT, "--key", NULL, "--committee"},
     {GENESIS, "--key --name --stake --balance", "sign", NULL},

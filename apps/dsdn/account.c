@@ -94,7 +94,7 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
         return dsdn_fail(error, DSDN_E_USAGE, "--direct cannot carry a --reference. Without one, the events would count again if an earlier attempt gets through");
     int rc = own.reference ? dsdn_reference_trim(own.reference, strlen(own.reference), &(struct dsdn_view){0}, error) : DSDN_OK;
     if (rc) return rc;
-    rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference, own.changes, own.accepts_publication, own.reading_key}, &is_ledger, error);
+    rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference, own.changes, own.accepts_publication, own.reading_key, NULL}, &is_ledger, error);
     if (rc || is_ledger) return rc;
     if (own.atomic.on || own.atomic.off) return dsdn_fail(error, DSDN_E_USAGE, "--atomic and --no-atomic are only for a ledger; pass its module with --catalogue");
     const char *unused = cli_first_typed("--changes --api-token-file --allow-plain-http --accept-publication --reading-key");

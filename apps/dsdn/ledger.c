@@ -92,7 +92,7 @@ static int ask_ledger(struct sending *s, struct dsdn_error *error)
     const char *genesis = ledger_answer_text(&s->servers, "genesis");
     s->server_ms = ledger_answer_number(&s->servers, "now_ms");
     s->server_ticks = clock_ticks();
-    if (strcmp(ledger_answer_text(&s->servers, "catalogue"), s->draft.catalogue->name) != 0)
+    if (!s->request.author && strcmp(ledger_answer_text(&s->servers, "catalogue"), s->draft.catalogue->name) != 0)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the coordinator at %.200s does not run the catalogue %s", s->servers.url, s->draft.catalogue->name);
     if (!ledger_answer_number(&s->servers, "api"))
         return dsdn_fail(error, DSDN_E_USAGE, "%.200s is no ledger server of release 0.5.0 or later: upgrade it", s->servers.url);
@@ -114,7 +114,7 @@ static int ask_rules(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = ledger_servers_use_token(&s->servers, o, error);
     if (rc) return rc;
     memcpy(s->servers.genesis, s->genesis.hash, 32);
-    s->draft.catalogue = catalogue_loaded(0);
+    s->draft.catalogue = s->request.author ? &dsdn_ledger_catalogue : catalogue_loaded(0);
     if (s->draft.catalogue) return ask_ledger(s, error);
     rc = ledger_ask(&s->servers, "/module", "", error);
     if (rc || s->servers.response.status != HTTP_OK) return rc;
@@ -150,9 +150,26 @@ int ledger_choose_atomic(struct dsdn_draft *d, struct atomicity asked, struct ds
     return asked.on || (is_default && !asked.off) ? dsdn_draft_make_atomic(d, error) : DSDN_OK;
 }
 
+static int ask_author(struct sending *s, struct dsdn_error *error)
+{
+    const int rc = s->request.author->write(s->request.author, s, error);
+    memcpy(s->draft.author, s->key.public_key, 32);
+    s->draft.valid_until = sending_choose_expiry(s);
+    s->servers.end_ms = s->servers.silent_end_ms = clock_ticks() + 1000 * s->options->timeout_s;
+    s->chooses_nonce = s->chooses_expiry = true;
+    s->own_event_cnt = s->draft.event_cnt;
+    return rc;
+}
+
+void sending_tell_author(struct sending *s)
+{
+    if (s->request.author && s->outcome.is_known && !s->outcome.rejected_cnt) s->request.author->applied(s->request.author, s);
+}
+
 /* A draft brings its own nonce and expiry. */
 int sending_read_events(struct sending *s, struct dsdn_error *error)
 {
+    if (s->request.author) return ask_author(s, error);
     const char *path = s->request.path;
     uint8_t *text, genesis[32];
     size_t len;
@@ -287,6 +304,7 @@ static int send_events(struct sending *s, bool *is_ledger, struct dsdn_error *er
     if (!*is_ledger) return DSDN_OK;
     if (!catalogue_loaded(0)) rc = load_key(o, &s->key, error);
     if (!rc) rc = s->request.direct ? sending_post_directly(s, !unasked && s->draft.catalogue, error) : send_through_pool(s, error);
+    if (!rc) sending_tell_author(s);
     return rc ? rc : report(s, error);
 }
 
@@ -294,6 +312,7 @@ int ledger_send(const struct options *o, struct ledger_request request, bool *is
 {
     struct sending s = {.options = o, .request = request};
     int rc = find_genesis(&s, is_ledger, error);
+    *is_ledger |= request.author != NULL;
     if (!rc && *is_ledger) rc = send_events(&s, is_ledger, error);
     dsdn_sign_wipe(&s.key);
     dsdn_genesis_free(&s.genesis);

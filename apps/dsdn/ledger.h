@@ -16,6 +16,14 @@ struct atomicity {
 /* A ledger's list of several events becomes atomic, unless the options say otherwise.  For a draft, its maker has decided that. */
 int ledger_choose_atomic(struct dsdn_draft *draft, struct atomicity asked, struct dsdn_error *error);
 
+/* Writes the transaction in place of a file of events.  It has only built-in ones, so no module is needed. */
+struct sending;
+struct ledger_author {
+    int (*write)(struct ledger_author *self, struct sending *s, struct dsdn_error *error);
+    /* Called once or more when the events have been applied, while the ledger can still be asked. */
+    void (*applied)(struct ledger_author *self, struct sending *s);
+};
+
 struct ledger_request {
     const char *path; /* of the events */
     struct atomicity atomic;
@@ -24,6 +32,7 @@ struct ledger_request {
     bool shows_changes;    /* also without a terminal */
     bool accepts_publication; /* of a forced transaction of a private ledger */
     const char *reading_key; /* a file; may be NULL */
+    struct ledger_author *author; /* instead of `path`; may be NULL */
 };
 
 /* Says whether `send --reference` reports an earlier transaction. */

@@ -93,6 +93,10 @@ static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_
  * unknown. */
 static int post_blindly(struct sending *s, struct dsdn_error *error)
 {
+    if (s->request.author)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "nothing was posted: this ledger is private, and no server has answered. Give "
+                         "--coordinator with --api-token-file, or --reading-key");
     s->draft.catalogue = catalogue_loaded(0);
     if (!s->draft.catalogue)
         return dsdn_fail(
@@ -192,11 +196,15 @@ static int post_with_log(struct sending *s, struct follower *f, struct dsdn_erro
     s->draft.catalogue = dsdn_engine_rules(dsdn_follow_engine(f->follow));
     s->protocol = dsdn_head(follower_state(f))->version;
     memcpy(s->draft.genesis, s->genesis.hash, 32);
-    if (dsdn_catalogue_admits(s->draft.catalogue, follower_state(f), s->key.public_key))
+    s->state = follower_state(f);
+    if (!s->request.author && dsdn_catalogue_admits(s->draft.catalogue, follower_state(f), s->key.public_key))
         return dsdn_fail(error, DSDN_E_AUTHORITY,
                          "the ledger's rules do not admit this key, so nothing was posted");
-    const int rc = post(s, f, last_nonce_in(f, s->key.public_key), error);
-    return rc ? rc : follow_to_outcome(s, f, error);
+    int rc = post(s, f, last_nonce_in(f, s->key.public_key), error);
+    if (!rc) rc = follow_to_outcome(s, f, error);
+    s->state = follower_state(f); /* a rollback replaces it */
+    if (!rc) sending_tell_author(s);
+    return rc;
 }
 
 int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error *error)
@@ -217,6 +225,7 @@ int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error 
     if (s->genesis.is_private && !s->request.reading_key) return post_blindly(s, error);
     rc = read_log(s, &f, dir, error);
     if (!rc) rc = post_with_log(s, &f, error);
+    s->state = NULL;
     follower_close(&f);
     return rc;
 }

@@ -18,6 +18,7 @@ struct sending {
     char genesis_path[PATH_MAX];
     struct ledger_servers servers;
     uint64_t server_ms, server_ticks; /* the server's time, and when it was read */
+    const struct dsdn_state *state;   /* while the log is read instead of a server; otherwise NULL */
     struct dsdn_sign_key key;
     struct dsdn_draft draft;
     uint32_t own_event_cnt;             /* without the event Atomic, if the command has added that */
@@ -50,6 +51,7 @@ struct sending {
 int sending_ask_nonce(struct sending *s, uint64_t *nonce, struct dsdn_error *error);
 int sending_read_events(struct sending *s, struct dsdn_error *error);
 int sending_seal(struct sending *s, struct dsdn_error *error);
+void sending_tell_author(struct sending *s);
 uint64_t sending_choose_expiry(const struct sending *s);
 
 /* Signs and submits the events.  It fails only if they have had no effect; otherwise see outcome.is_known. */

@@ -372,6 +372,6 @@ int sending_submit(struct sending *s, struct dsdn_error *error)
     rc = submit_until_answered(s, error);
     if (!rc || !(s->in_doubt || s->earlier_in_doubt)) return rc;
     (void)snprintf(s->doubt, sizeof s->doubt, "%.*s", (int)sizeof s->doubt - 1, error->message);
-    if (!reference) store_under_id(s);
+    if (!reference && !s->request.author) store_under_id(s);
     return DSDN_OK;
 }

@@ -3,6 +3,7 @@
 
 #include "apps/cli/confirm.h"
 #include "apps/dsdn/approval.h"
+#include "apps/dsdn/ledger_approve.h"
 #include "log/genesis.h"
 #include "log/key_file.h"
 #include "log/typed.h"
@@ -276,7 +277,10 @@ static int command_draft(void *o, const struct cli_arguments *arguments, struct 
 
 static int command_approve(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    return say(o, arguments, say_approve, error);
+    const char *path = arguments->cnt ? arguments->items[0] : NULL;
+    if (ledger_approve_is_meant(path)) return ledger_approve(o, path, error);
+    const int rc = ledger_approve_refuse_options(error);
+    return rc ? rc : say(o, arguments, say_approve, error);
 }
 
 static int command_sign(void *o, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -343,12 +347,19 @@ const struct cli_command draft_command = {
 
 const struct cli_command approve_command = {
     .name = "approve",
-    .least = 1,
     .most = 1,
-    .usage = "approve REQUEST --key FILE\napprove DRAFT --key FILE [-o DRAFT]",
+    .usage = "approve REQUEST --key FILE\napprove DRAFT --key FILE [-o DRAFT]\n"
+             "approve MODULE.wasm --key FILE --coordinator URL [--waive-notice]\n"
+             "approve --approver KEY... --key FILE --coordinator URL [--approvals N] [--notice DURATION]\n"
+             "approve --withdraw --key FILE --coordinator URL",
     .doc = "Shows what a transaction does, asks, and adds your signature.  It needs no network and no home.  A request, such as\n"
-           "`dsdn-validator decide --request` writes, is changed in place; once all have signed, anybody can `dsdn send` it.",
-    .options = {signing_key_option, yes_option, dry_run_option, protocol_option, catalogue_option, unsafe_option, output_option},
+           "`dsdn-validator decide --request` writes, is changed in place; once all have signed, anybody can `dsdn send` it.\n"
+           "The other forms are for a ledger's approvers, and submit a transaction.  They approve new rules (native ones with\n"
+           "--catalogue FILE.so) or the next approvers, and say when that takes effect; or they withdraw.",
+    .options = {signing_key_option, yes_option, dry_run_option, protocol_option, catalogue_option, unsafe_option, output_option,
+                ledger_approve_options, ledger_token_options},
+    .scopes = ledger_approve_scopes,
+    .own = &approve_settings,
     .run = command_approve,
 };
 

@@ -8,6 +8,7 @@
 #include "roles/dsdn.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/first_operators.h"
+#include "services/coordinator/genesis_approvers.h"
 #include "services/coordinator/genesis_private.h"
 #include "services/coordinator/resilience.h"
 #include "services/coordinator/roster.h"
@@ -261,8 +262,10 @@ static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis
     bool devnet = g->chain_profile == DSDN_PROFILE_DEVNET;
     if (o->profile || o->committee || o->validators.cnt || o->emergency.cnt || o->accounts.balance_cnt || o->accounts.validator_cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "with --catalogue, a genesis has no profile, committee, validators or accounts");
-    if (o->founders.cnt && !catalogue_loaded(0)->genesis)
-        return dsdn_fail(error, DSDN_E_USAGE, "these rules have no genesis function, so --founder would give nobody any right");
+    if (!catalogue_loaded(0)->rules && (o->approvers.named.cnt || o->approvers.named.threshold || o->approvers.has_notice))
+        return dsdn_fail(error, DSDN_E_USAGE, "approvers need a catalogue that is declared with statemachine/declare_catalogue.h");
+    if (o->founders.cnt && !catalogue_loaded(0)->genesis && (o->approvers.named.cnt || !catalogue_loaded(0)->rules))
+        return dsdn_fail(error, DSDN_E_USAGE, "these rules have no genesis function, and the founders are not the approvers, so --founder would give nobody any right");
     d->founders = o->founders;
     g->founder_keys = genesis_keys_sorted(&d->founders);
     g->founder_m = (uint8_t)(d->founders.cnt ? d->founders.cnt / 2 + 1 : 0);
@@ -277,6 +280,7 @@ static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis
     if (!rc && catalogue_loaded(0)->rules) {
         rc = dsdn_rules_found(catalogue_loaded(0), g, &with_rules, error);
         g->version_patch = DSDN_GENESIS_REFERENCES;
+        if (!rc) rc = genesis_add_approvers(o, g, &with_rules, error);
     }
     if (!rc) rc = dsdn_genesis_encode(genesis, g, error);
     dsdn_buffer_free(&with_rules);

@@ -5,6 +5,7 @@
 #include "log/batch.h"
 #include "services/coordinator/accounts.h"
 #include "services/coordinator/parameters.h"
+#include "sinks/publish/approver_options.h"
 
 /* The chain ID of dsdn-devnet and of `serve --mock-da`.  Only a network on this chain has the development parameters and admits
  * nodes automatically. */
@@ -48,6 +49,7 @@ struct genesis_options {
     struct accounts accounts;
     struct parameters parameters;
     struct genesis_keys founders; /* none: the members, the validators or the sequencer, except on a devnet */
+    struct approver_options approvers; /* of a ledger */
     struct genesis_keys validators, emergency;
     struct genesis_keys operators; /* are listed beside the validators (first_operators.h) */
     uint64_t quorum_threshold; /* percent */

@@ -1,6 +1,5 @@
 #include "services/ledger/ledger.h"
 
-#include "services/ledger/ledger_upgrade.h"
 #include "sinks/join/declare.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/final.h"
@@ -38,6 +37,10 @@ int ledger_open(struct ledger *l, struct dsdn_error *error)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "--adopt-references needs a catalogue that is declared with statemachine/declare_catalogue.h");
+    if (l->seq.options->adopt_approvers && !dsdn_is_ledger(l->seq.catalogue))
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--adopt-approvers needs a catalogue that is declared with statemachine/declare_catalogue.h");
     if (l->seq.options->upgrade && !catalogue_module(l->seq.catalogue))
         return dsdn_fail(error, DSDN_E_USAGE, "--upgrade needs the new module; pass it with --catalogue FILE.wasm");
     const int rc = ledger_history_open(&l->history, l, error);
@@ -115,7 +118,7 @@ static bool find_event(const struct ledger *l, const struct dsdn_state *s, struc
 {
     struct dsdn_declared due;
     const uint8_t *standby = ledger_keys_due(l, s);
-    if (standby) {
+    if (standby && !dsdn_is_approver(s, standby)) {
         *e = (struct own_event){.type = DSDN_TYPE_SEQUENCER_CHANGED, .len = 32};
         memcpy(e->payload, standby, 32);
         return true;
@@ -137,7 +140,13 @@ static bool on_due(void *self, const struct dsdn_state *s, bool backlog)
     const struct ledger *l = self;
     struct own_event e;
     if (backlog) return ledger_upgrade_due(l, s);
-    return dsdn_is_ledger(l->seq.catalogue) && (upgrade_waits(s) || ledger_upgrade_due(l, s) || find_event(l, s, &e));
+    return dsdn_is_ledger(l->seq.catalogue) && (upgrade_waits(s) || ledger_upgrade_due(l, s) || ledger_upgrade_ends_notice(l, s) ||
+                                                ledger_approvers_due(l, s) || find_event(l, s, &e));
+}
+
+static size_t on_room(void *self, const struct dsdn_state *s)
+{
+    return ledger_upgrade_room(self, s) + ledger_approvers_room(self, s);
 }
 
 static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
@@ -145,6 +154,7 @@ static int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_buil
 {
     struct own_event e;
     if (ledger_upgrade_due(self, s)) return ledger_upgrade_add(self, s, builder, error);
+    if (ledger_approvers_due(self, s)) return ledger_approvers_add(self, builder, error);
     if (!find_event(self, s, &e)) return DSDN_OK;
     int rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
     if (!rc) rc = dsdn_batch_builder_event(builder, e.type, 1, e.payload, e.len, error);
@@ -156,7 +166,7 @@ static int on_apply(void *self, struct dsdn_engine *e, struct dsdn_prepared *bat
     const struct dsdn_state *s = dsdn_engine_state(e);
     const bool was_due = ledger_upgrade_due(self, s);
     int rc = ledger_crashes_apply(e, batch, error);
-    return !rc && was_due && upgrade_waits(s) ? ledger_upgrade_try(self, e, &batch->batch, error) : rc;
+    return !rc && was_due && upgrade_waits(s) ? ledger_upgrade_try(self, e, error) : rc;
 }
 
 static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *error)
@@ -166,7 +176,7 @@ static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *e
     return rc ? rc : ledger_history_sync(history, error);
 }
 
-const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, on_apply, on_made, ledger_keys_may_sign, ledger_pool_count,
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, on_room, on_add, on_apply, on_made, ledger_keys_may_sign, ledger_pool_count,
                                                ledger_pool_hurries};
 
 /* ---- following the log ---- */
@@ -212,6 +222,8 @@ int ledger_prepare_batches(void *self, struct dsdn_error *error)
     struct ledger *l = self;
     int rc = ledger_keys_turn(l, error);
     if (!rc) rc = ledger_takeover_turn(l, error);
+    if (!rc) rc = ledger_approvers_turn(l, error);
+    if (!rc) ledger_upgrade_turn(l);
     if (!rc) rc = ledger_pool_turn(l, error);
     if (!rc) rc = ledger_preconfirm_tick(l, error);
     if (!rc) rc = save_progress(l, error);
@@ -233,5 +245,11 @@ int ledger_posted(void *self, struct dsdn_error *)
 
 bool ledger_upgrades(const struct ledger *l)
 {
-    return ledger_upgrade_wanted(l, host_state(&l->seq.host));
+    return ledger_upgrade_proceeds(l, host_state(&l->seq.host));
+}
+
+bool ledger_is_unfinished(const struct ledger *l)
+{
+    const struct dsdn_state *s = host_state(&l->seq.host);
+    return ledger_upgrade_wanted(l, s) || (l->seq.options->adopt_approvers && !dsdn_approver_set_cnt(s));
 }

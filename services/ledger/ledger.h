@@ -3,6 +3,7 @@
 #define DSDN_SERVICES_LEDGER_LEDGER_H
 
 #include "services/ledger/ledger_alerts.h"
+#include "services/ledger/ledger_approvers.h"
 #include "services/ledger/ledger_changes.h"
 #include "services/ledger/ledger_crashes.h"
 #include "services/ledger/ledger_discreet.h"
@@ -20,6 +21,7 @@
 #include "services/ledger/ledger_stamp.h"
 #include "services/ledger/ledger_standby.h"
 #include "services/ledger/ledger_takeover.h"
+#include "services/ledger/ledger_upgrade.h"
 #include "services/ledger/ledger_waiting.h"
 #include "services/ledger/outcomes.h"
 #include "views/selection.h"
@@ -37,6 +39,8 @@ struct ledger {
     struct ledger_doors doors;
     struct ledger_keys keys;
     struct ledger_reading_key reading_key;
+    struct ledger_approvers approvers;
+    struct ledger_upgrade upgrade;
     struct ledger_standby standby;
     struct ledger_recall recall;
     struct ledger_takeover takeover;
@@ -69,8 +73,10 @@ void ledger_detach(struct ledger *l);
 void ledger_close(struct ledger *l);
 /* The SHA-256 of the file, whether it was given or found in the log. */
 const uint8_t *ledger_module_hash(const struct dsdn_catalogue *catalogue);
-/* Whether --upgrade has not taken effect yet. */
+/* Whether --upgrade is about to take effect. */
 bool ledger_upgrades(const struct ledger *l);
+/* Whether the options ask for a change that is not in the log yet. */
+bool ledger_is_unfinished(const struct ledger *l);
 
 /* A member of its struct service, and the hooks of the tick. */
 void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch);

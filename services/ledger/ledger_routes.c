@@ -3,6 +3,7 @@
 
 #include "net/request_parts.h"
 #include "statemachine/final.h"
+#include "views/consent.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -198,6 +199,9 @@ void ledger_serve(void *self, struct dsdn_request *r)
     dsdn_text_member_hex(&t, "module", ledger_module_hash(dsdn_engine_catalogue(dsdn_follow_engine(l->seq.follow))), 32);
     dsdn_text_member_string(&t, "protocol", protocol);
     write_keys(&t, dsdn_head(host_state(&l->seq.host)));
+    dsdn_text_key(&t, "approvers");
+    consent_write_approvers(&t, host_state(&l->seq.host));
+    ledger_upgrade_write(l, &t);
     ledger_end_answer(r, &t);
 }
 

@@ -5,8 +5,10 @@
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/undo.h"
+#include "views/consent.h"
 #include "views/ledger_rules.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 bool ledger_upgrade_wanted(const struct ledger *l, const struct dsdn_state *s)
@@ -16,9 +18,44 @@ bool ledger_upgrade_wanted(const struct ledger *l, const struct dsdn_state *s)
     return (l->seq.options->upgrade || awaits_first) && version < l->seq.catalogue->version;
 }
 
-bool ledger_upgrade_due(const struct ledger *l, const struct dsdn_state *s)
+static bool is_unpublished(const struct ledger *l, const struct dsdn_state *s)
 {
     return ledger_upgrade_wanted(l, s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt;
+}
+
+static struct dsdn_consent consent_in(const struct ledger *l, const struct dsdn_state *s,
+                                      const struct dsdn_speakers *speakers)
+{
+    struct dsdn_proposal own = {.rules = DSDN_RULES_NUMBER(l->seq.catalogue->version)};
+    if (l->seq.catalogue->rules) memcpy(own.hash, l->seq.catalogue->rules->identity, 32);
+    return dsdn_consent_to(s, &own, speakers);
+}
+
+static bool is_held_up(const struct ledger *l, const struct dsdn_state *s)
+{
+    if (!is_unpublished(l, s)) return false;
+    const struct dsdn_consent consent = consent_in(l, s, nullptr);
+    return l->upgrade.refusal.code || !dsdn_consent_suffices(&consent);
+}
+
+bool ledger_upgrade_proceeds(const struct ledger *l, const struct dsdn_state *s)
+{
+    return ledger_upgrade_wanted(l, s) && !is_held_up(l, s);
+}
+
+/* Preconfirmations stop once the log itself has the consent.  Until then a batch may be open, and could not
+ * publish the rules. */
+bool ledger_upgrade_due(const struct ledger *l, const struct dsdn_state *s)
+{
+    return is_unpublished(l, s) && !is_held_up(l, s) && !is_held_up(l, host_state(&l->seq.host));
+}
+
+bool ledger_upgrade_ends_notice(const struct ledger *l, const struct dsdn_state *s)
+{
+    if (!is_unpublished(l, s)) return false;
+    const struct dsdn_consent consent = consent_in(l, s, nullptr);
+    return consent.stage == DSDN_CONSENT_IN_NOTICE && dsdn_head(s)->origin_time < consent.notice_end_ms &&
+           consent.notice_end_ms <= l->seq.host.log.newest.time_ms;
 }
 
 bool ledger_upgrade_hides_rules(const struct ledger *l, const struct dsdn_engine *e)
@@ -27,9 +64,8 @@ bool ledger_upgrade_hides_rules(const struct ledger *l, const struct dsdn_engine
     return ledger_upgrade_wanted(l, s) && dsdn_engine_rules(e)->version > dsdn_head(s)->version;
 }
 
-size_t ledger_upgrade_room(void *self, const struct dsdn_state *s)
+size_t ledger_upgrade_room(const struct ledger *l, const struct dsdn_state *s)
 {
-    const struct ledger *l = self;
     return DSDN_LEDGER_BUNDLE_MAX + (ledger_upgrade_due(l, s) ? l->seq.catalogue->rules->module.len : 0);
 }
 
@@ -74,7 +110,8 @@ static int check_publishing(struct ledger *l, const struct dsdn_state *s, struct
     const struct dsdn_rules *own = l->seq.catalogue->rules;
     const struct dsdn_rules_record next = {DSDN_RULES_NUMBER(l->seq.catalogue->version), own->identity,
                                            (uint32_t)own->module.len, own->module.bytes};
-    if (DSDN_BATCH_FIXED_LEN + ledger_upgrade_room(l, s) > (uint64_t)DSDN_SETTING(s, batch_max))
+    if (DSDN_BATCH_FIXED_LEN + DSDN_LEDGER_BUNDLE_MAX + own->module.len >
+        (uint64_t)DSDN_SETTING(s, batch_max))
         return dsdn_fail(
             error, DSDN_E_CATALOGUE,
             "the module has %u bytes, which do not fit in a batch: this ledger's batch_max is %lld",
@@ -91,7 +128,9 @@ int ledger_upgrade_check(struct ledger *l, struct dsdn_error *error)
     if (!l->seq.host.has_state || !l->seq.catalogue->rules) return DSDN_OK;
     if (dsdn_rules_find(s, DSDN_RULES_NUMBER(l->seq.catalogue->version), &record))
         return dsdn_rules_match(l->seq.catalogue, &record, error);
-    return ledger_upgrade_due(l, s) ? check_publishing(l, s, error) : DSDN_OK;
+    if (!is_unpublished(l, s) || l->upgrade.checked_version == dsdn_head(s)->version) return DSDN_OK;
+    l->upgrade.checked_version = dsdn_head(s)->version;
+    return check_publishing(l, s, error);
 }
 
 static bool becomes_strict(const struct ledger *l)
@@ -101,12 +140,11 @@ static bool becomes_strict(const struct ledger *l)
            !dsdn_is_strict(dsdn_engine_rules(e), dsdn_head(dsdn_engine_state(e))->version);
 }
 
-int ledger_upgrade_add(struct ledger *l, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
-                       struct dsdn_error *error)
+static int add_publication(const struct ledger *l, struct dsdn_batch_builder *builder,
+                           struct dsdn_error *error)
 {
     struct dsdn_buffer payload = {0};
-    int rc = check_publishing(l, s, error); /* the state may have come after this tick's check */
-    if (!rc) rc = dsdn_rules_encode(l->seq.catalogue, &payload, error);
+    int rc = dsdn_rules_encode(l->seq.catalogue, &payload, error);
     if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
     if (!rc && becomes_strict(l))
         rc = dsdn_batch_builder_event(builder, DSDN_TYPE_STRICT_ANNOUNCED, 1, (const uint8_t[]){0}, 1, error);
@@ -115,6 +153,31 @@ int ledger_upgrade_add(struct ledger *l, const struct dsdn_state *s, struct dsdn
                                       (uint32_t)payload.len, error);
     dsdn_buffer_free(&payload);
     return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
+}
+
+static int find_speakers(const struct dsdn_state *s, struct dsdn_batch_builder *builder,
+                         struct dsdn_speakers *speakers, struct dsdn_error *error)
+{
+    struct dsdn_view batch;
+    struct dsdn_bundle bundle;
+    int rc = dsdn_batch_builder_finish(builder, &(struct dsdn_header){0}, nullptr, &batch, error);
+    if (rc) return rc;
+    for (const uint8_t *at = batch.bytes + DSDN_BATCH_FIXED_LEN, *end = batch.bytes + batch.len; at < end;) {
+        if ((rc = dsdn_bundle_next(batch.bytes, &at, end, &bundle, error))) return rc;
+        dsdn_speakers_note(speakers, s, &bundle);
+    }
+    return DSDN_OK;
+}
+
+int ledger_upgrade_add(struct ledger *l, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
+                       struct dsdn_error *error)
+{
+    struct dsdn_speakers speakers = {0};
+    int rc = check_publishing(l, s, error); /* the state may have come after this tick's check */
+    if (!rc) rc = find_speakers(s, builder, &speakers, error);
+    if (rc) return rc;
+    const struct dsdn_consent consent = consent_in(l, s, &speakers);
+    return dsdn_consent_suffices(&consent) ? add_publication(l, builder, error) : DSDN_OK;
 }
 
 /* ---- trying the migrations ---- */
@@ -133,22 +196,37 @@ static int copy_engine(const struct ledger *l, struct dsdn_engine *e, struct dsd
     return rc;
 }
 
-static int check_empty_batch(const struct ledger *l, struct dsdn_engine *e, const struct dsdn_batch *last,
-                             struct ledger_checks *checks, struct dsdn_error *error)
+static struct dsdn_header header_after(const struct dsdn_sys_row_head *head)
 {
-    struct dsdn_header header = last->header;
+    struct dsdn_header h = {.sequence = head->sequence,
+                            .committee_epoch = head->authority_epoch,
+                            .time_ms = head->time_ms,
+                            .origin = {.height = head->origin_height, .time_ms = head->origin_time},
+                            .cursor = {head->cursor_height, head->cursor_index}};
+    memcpy(h.genesis, head->genesis, 32);
+    memcpy(h.prev, head->batch_hash, 32);
+    memcpy(h.publisher, head->authority, 32);
+    memcpy(h.origin.hash, head->origin_hash, 32);
+    return h;
+}
+
+/* Applies an unsigned batch, which is not judged.  Without `checks` it publishes the module, and with them it
+ * is empty. */
+static int try_batch(const struct ledger *l, struct dsdn_engine *e, struct ledger_checks *checks,
+                     struct dsdn_error *error)
+{
+    struct dsdn_header header = header_after(dsdn_head(dsdn_engine_state(e)));
     struct dsdn_prepared prepared = {0};
     struct dsdn_view batch;
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for trying the migrations");
-    header.sequence++;
-    memcpy(header.prev, last->hash, sizeof header.prev);
-    int rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, error);
+    int rc = checks ? DSDN_OK : add_publication(l, builder, error);
+    if (!rc) rc = dsdn_batch_builder_finish(builder, &header, NULL, &batch, error);
     if (!rc)
         rc = dsdn_prepare(&prepared, dsdn_engine_catalogue(e), dsdn_engine_seed(e), batch.bytes, batch.len,
                           error);
     if (!rc) rc = ledger_crashes_apply(e, &prepared, error);
-    if (!rc) rc = ledger_checks_batch(checks, e, &l->seq.genesis, &prepared, error);
+    if (!rc && checks) rc = ledger_checks_batch(checks, e, &l->seq.genesis, &prepared, error);
     dsdn_prepared_free(&prepared);
     dsdn_batch_builder_free(builder);
     return rc;
@@ -182,8 +260,8 @@ static int refuse_breach(const struct ledger_note *breach, bool knows_old_breach
         (unsigned)breach->rules, breach->name, breach->text, advice);
 }
 
-int ledger_upgrade_try(const struct ledger *l, struct dsdn_engine *e, const struct dsdn_batch *publishing,
-                       struct dsdn_error *error)
+/* The engine's newest batch has published the module. */
+static int try_migrations(const struct ledger *l, struct dsdn_engine *e, struct dsdn_error *error)
 {
     struct dsdn_engine *copy = NULL;
     struct ledger_checks checks = {0};
@@ -191,7 +269,7 @@ int ledger_upgrade_try(const struct ledger *l, struct dsdn_engine *e, const stru
         !ledger_upgrade_hides_rules(l, e) || ledger_alert_is_raised(l, ALERT_INVARIANT, dsdn_engine_state(e));
     int rc = ledger_checks_begin(&checks, e, knows_old_breaches ? &l->seq.genesis : NULL, error);
     if (!rc) rc = copy_engine(l, e, &copy, error);
-    if (!rc) rc = check_empty_batch(l, copy, publishing, &checks, error);
+    if (!rc) rc = try_batch(l, copy, &checks, error);
     if (!rc) rc = check_migrated(dsdn_engine_state(copy), error);
     for (uint64_t i = checks.at.inherited_cnt; !rc && i < checks.at.cnt; i++)
         if (ledger_note_is_breach(&checks.notes[i]))
@@ -201,6 +279,84 @@ int ledger_upgrade_try(const struct ledger *l, struct dsdn_engine *e, const stru
     return rc;
 }
 
+int ledger_upgrade_try(struct ledger *l, struct dsdn_engine *e, struct dsdn_error *error)
+{
+    const int rc = try_migrations(l, e, error);
+    if (rc != DSDN_E_CATALOGUE || !l->upgrade.has_waited || l->seq.options->once) return rc;
+    l->upgrade.refusal = *error;
+    dsdn_line(l->seq.lines, DSDN_WARN, "upgrade",
+              "%s. The old rules stay in force, and a restart tries again",
+              host_shown(&l->seq.host, *error).message);
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return DSDN_E_AGAIN;
+}
+
+/* So that nobody learns only at the end of the notice that the module is of no use. */
+static void rehearse(const struct ledger *l)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_engine *copy = NULL;
+    int rc = copy_engine(l, dsdn_follow_engine(l->seq.follow), &copy, &why);
+    if (!rc) rc = try_batch(l, copy, nullptr, &why);
+    if (!rc) rc = try_migrations(l, copy, &why);
+    dsdn_engine_free(copy);
+    if (rc)
+        dsdn_line(l->seq.lines, DSDN_WARN, "upgrade",
+                  "with today's rows, the upgrade would fail even with consent: %s",
+                  host_shown(&l->seq.host, why).message);
+}
+
+/* ---- telling why it waits ---- */
+
+enum { WHY_LEN = 2 * CONSENT_TEXT_LEN };
+
+static const char *why_held_up(const struct ledger *l, const struct dsdn_consent *consent, char out[WHY_LEN])
+{
+    char text[CONSENT_TEXT_LEN];
+    (void)snprintf(
+        out, WHY_LEN, "rules %u are %s, so the ledger keeps rules %u%s",
+        DSDN_RULES_NUMBER(l->seq.catalogue->version),
+        l->upgrade.refusal.code ? "refused, because their migration or invariants fail on the ledger's rows"
+                                : consent_text(consent, text),
+        DSDN_RULES_NUMBER(dsdn_head(host_state(&l->seq.host))->version),
+        consent->stage == DSDN_CONSENT_LACKS_APPROVALS
+            ? ". To do: have the approvers run `dsdn approve` with the module; no restart is needed"
+            : "");
+    return out;
+}
+
+void ledger_upgrade_turn(struct ledger *l)
+{
+    struct ledger_upgrade *u = &l->upgrade;
+    char why[WHY_LEN];
+    if (!l->approvers.is_running || u->refusal.code || !is_held_up(l, host_state(&l->seq.host))) return;
+    const struct dsdn_consent c = consent_in(l, host_state(&l->seq.host), nullptr);
+    if (c.stage != u->told.stage || c.approval_cnt != u->told.approval_cnt ||
+        c.waiver_cnt != u->told.waiver_cnt || c.notice_end_ms != u->told.notice_end_ms)
+        dsdn_line(l->seq.lines, c.stage == DSDN_CONSENT_IN_NOTICE ? DSDN_INFO : DSDN_WARN, "upgrade", "%s",
+                  why_held_up(l, &c, why));
+    if (!u->has_waited && l->keys.role == LEDGER_SEQUENCER) rehearse(l);
+    u->told = c;
+    u->has_waited = true;
+}
+
+void ledger_upgrade_write(const struct ledger *l, struct dsdn_text *t)
+{
+    char why[WHY_LEN];
+    dsdn_text_key(t, "upgrade");
+    if (!l->seq.host.has_state || !is_held_up(l, host_state(&l->seq.host))) {
+        dsdn_text_null(t);
+        return;
+    }
+    const struct dsdn_consent c = consent_in(l, host_state(&l->seq.host), nullptr);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "rules", DSDN_RULES_NUMBER(l->seq.catalogue->version));
+    dsdn_text_member_hex(t, "identity", l->seq.catalogue->rules->identity, 32);
+    dsdn_text_member_string(t, "code", l->upgrade.refusal.code ? "REFUSED" : consent_stage_name(c.stage));
+    dsdn_text_member_string(t, "message", why_held_up(l, &c, why));
+    dsdn_text_close(t, '}');
+}
+
 /* ---- serving the module ---- */
 
 void ledger_serve_module(void *self, struct dsdn_request *r)
@@ -208,7 +364,7 @@ void ledger_serve_module(void *self, struct dsdn_request *r)
     const struct ledger *l = self;
     const struct dsdn_catalogue *rules = dsdn_engine_rules(dsdn_follow_engine(l->seq.follow));
     struct dsdn_text t;
-    if (ledger_upgrade_wanted(l, host_state(&l->seq.host))) rules = l->seq.catalogue;
+    if (ledger_upgrades(l)) rules = l->seq.catalogue;
     if (!rules->rules || !rules->rules->module.len) {
         dsdn_answer_error(r, 404, "NOT_FOUND", "this ledger has native rules");
         return;

@@ -30,8 +30,9 @@ static const struct page ledger_pages[] = {
     {{GET("/ledger", ledger_serve)},
      "getLedger",
      "The ledger's catalogue and protocol version, and the SHA-256 of the sequencer's module",
-     PAGE_JSON("{" STAMP
-               " catalogue:string module:hex protocol:string epoch:integer sequencer:hex standby:hex|null}")},
+     PAGE_JSON(
+         "{" STAMP
+         " catalogue:string module:hex protocol:string epoch:integer sequencer:hex standby:hex|null approvers:object|null upgrade:object|null}")},
     {{GET("/module", ledger_serve_module)},
      "getLedgerModule",
      "The WebAssembly module of the ledger's rules, in hex",

@@ -119,7 +119,7 @@ static void has_signed(void *self)
 
 static bool is_unfinished(const void *self)
 {
-    return ledger_upgrades(self);
+    return ledger_is_unfinished(self);
 }
 
 static bool judged(void *self)
@@ -154,6 +154,7 @@ static void write_status(const void *self, struct dsdn_text *t)
     ledger_preconfirm_status(l, t);
     ledger_standby_status(l, t);
     ledger_reading_key_status(l, t);
+    ledger_upgrade_write(l, t);
     status_end(&l->seq, t);
 }
 

@@ -65,6 +65,8 @@ struct coordinator_options {
     uint32_t idle_ms;         /* an empty batch after this long without one */
     bool upgrade;             /* dsdn_authority_options.upgrade */
     bool adopt_references;    /* of a ledger */
+    bool adopt_approvers;     /* likewise */
+    const struct approver_options *approvers; /* those to adopt; NULL: the defaults */
     uint32_t batch_events;    /* limit */
     uint64_t batch_bytes;     /* limit */
     uint32_t author_rate_kib; /* sinks/publish/pool.h */

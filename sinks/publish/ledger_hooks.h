@@ -14,7 +14,8 @@ struct dsdn_ledger_hooks {
     /* Adds the sequencer's bundle to that batch, if it has one. */
     int (*add)(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error);
     /* Stands for dsdn_engine_apply, before the batch is signed: one that crashes a reducer, or publishes a
-     * migration that fails, must not bind the sequencer.  The batch lists candidates (statemachine/engine/choose.h). */
+     * migration that fails, must not bind the sequencer.  The batch lists candidates (statemachine/engine/choose.h).
+     * AGAIN gives up only this batch, and its transactions wait for the next. */
     int (*apply)(void *self, struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error);
     /* Called when a batch is signed and applied, before it is posted.  The engine has its fingerprint. */
     int (*made)(void *self, const struct dsdn_engine *e, struct dsdn_error *error);

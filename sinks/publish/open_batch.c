@@ -370,7 +370,7 @@ static int add_own_bundle(struct dsdn_publisher *p, struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(p->ahead);
     void *self = p->options.self;
-    const size_t len = DSDN_BATCH_FIXED_LEN + dsdn_engine_load(p->ahead)->bytes + DSDN_LEDGER_BUNDLE_MAX;
+    const size_t len = DSDN_BATCH_FIXED_LEN + dsdn_engine_load(p->ahead)->bytes + p->ledger->room(self, s);
     if (!p->open->takes_groups || len > (uint64_t)DSDN_SETTING(s, batch_max) ||
         !p->open->options.gives(self) || !p->ledger->due(self, s, false))
         return DSDN_OK;

@@ -285,12 +285,13 @@ static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_
     if (!rc) rc = publisher_judge(p, batch.bytes, batch.len, error);
     if (rc == DSDN_E_UPGRADE_REQUIRED) p->state = DSDN_PUBLISHER_HALTED;
     if (!rc && p->ledger) rc = publisher_apply_chosen(p, header, error);
+    const bool is_given_up = p->ledger && rc == DSDN_E_AGAIN;
     /* Signing changes nothing but the signature, so what was prepared from the builder's bytes stays true. */
     if (!rc)
         rc = dsdn_signer_sign(p->options.signer, p->builder, header, view->newest.height, publisher_lag(p->ahead),
                               &answer, &batch, error);
     if (p->ledger && (rc || answer != DSDN_SIGN_LOCK)) publisher_forget_ahead(p);
-    if (rc) return rc;
+    if (rc) return is_given_up ? DSDN_OK : rc;
     if (answer != DSDN_SIGN_LOCK) {
         p->state = DSDN_PUBLISHER_LOCKED;
         return DSDN_OK;

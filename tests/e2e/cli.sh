@@ -252,3 +252,13 @@ body = b''.join(struct.pack('<IBBHQQ', 20 + len(b), kind, 1, 0, i, 1000 + i) + b
 sys.stdout.buffer.write(struct.pack('<8sIIQQQQ16x', b'DSDNBEV1', 1, 64, len(events), 7, len(body), 1) + body)
 END
 }
+
+# approve MODULE URL [OPTION...]: a ledger's only approver lets it move to that module at once.
+approve() {
+    local module=("$1") key=(--key "${approver_key:-approver.key}")
+    [[ $1 == *.wasm ]] || module=(--catalogue "$1")
+    succeeds dsdn approve "${module[@]}" "${key[@]}" --waive-notice --yes --coordinator "$2" --timeout "$patience" "${@:3}"
+}
+
+# Makes genesis.json, which names one approver, what release 0.5.0 would have written.
+as_released_genesis() { jq '.payload |= (.version_patch = 0 | .profile |= .[:-76])' genesis.json >edited && mv edited genesis.json; }

@@ -121,6 +121,7 @@ send() { # STATUS TYPE TITLE
 ends 0 dsdn key reader.key
 start --catalogue v1.so
 send 0 BookLent Ulysses
+approver_key=data/approver.key approve v2.so "http://127.0.0.1:$port"
 kill -9 $sequencer && wait $sequencer 2>/dev/null
 refuses 6 "which would fork the ledger" "${serve[@]}" --catalogue row.so
 vouched=$(grep -om1 '@[0-9a-f]\{64\}' err)

@@ -65,6 +65,7 @@ for name in absent listed; do
 done
 says many
 
+approve v2.so "${address[a]}"
 "${client[@]}" restarted "${address[a]}" "$url" >client.log 2>&1 &
 pid[client]=$!
 until_says subscribed client.log

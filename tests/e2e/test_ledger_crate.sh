@@ -101,16 +101,18 @@ founder=$(dsdn key founder.key)
 refuses 6 "exactly one founder" "${init[@]}" --catalogue rules.wasm
 [ ! -e genesis.json ] || fail "a genesis that its rules refuse was written"
 succeeds rust_module plain.wasm <"$rust_template/src/lib.rs"
-refuses 1 "no genesis function" "${init[@]}" --catalogue plain.wasm --founder "$founder"
+refuses 1 "no genesis function" "${init[@]}" --catalogue plain.wasm --founder "$founder" --approver "$(dsdn key other.key)"
 ends 0 "${init[@]}" --catalogue rules.wasm --founder "$founder"
 
-# Founders take nothing away from the sequencer, which can still upgrade the rules.
+# The founder is also the approver.
 succeeds rust_module next.wasm < <(sed 's/rules: 1,/rules: 2,/' office.rs)
 sequencer=http://127.0.0.1:$(free_port)
 dsdn-coordinator --catalogue next.wasm --upgrade --genesis genesis.json --key sequencer.key --data data "${da[@]}" \
     --listen "${sequencer#http://}" --delay 20 --poll 30 >sequencer.log 2>&1 &
 pids+=($!)
 until_says "ready at" sequencer.log
+[ ! -e approver.key ] || fail "a ledger with a founder has got another approver"
+approver_key=founder.key approve next.wasm "$sequencer"
 echo '{"type": "TicketIssued", "payload": {"seat": 7, "valid_s": 3600}}' >issue.json
 refuses 3 NOT_AUTHORISED dsdn send issue.json --coordinator "$sequencer" --key sequencer.key
 ends 0 dsdn send issue.json --coordinator "$sequencer" --key founder.key

@@ -69,6 +69,7 @@ take_over() { # from a sequencer that is down
 run_host a
 run_host h1
 await_standby
+approve v2.so "${address[a]}"
 urls=("${address[a]}" "${address[h1]}")
 
 run_payer() { # LANGUAGE PART

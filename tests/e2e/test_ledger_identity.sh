@@ -64,6 +64,7 @@ says "probably has other rules"
 verify 3 v1.so --expect-root "$identity"
 start "optimised.so@$identity"
 lend C
+approver_key=data/approver.key approve v2.so "http://127.0.0.1:$port"
 stop
 
 # ---- an upgrade, whose rules no event has told apart yet

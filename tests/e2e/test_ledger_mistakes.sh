@@ -88,7 +88,14 @@ start() {
 }
 stop() { kill "${pid[sequencer]}"; wait "${pid[sequencer]}"; }
 is_upgraded() { fetch -f "http://127.0.0.1:$port/ledger" | grep -qF '"protocol":"5.2.0"'; }
+upgrade() {
+    start --upgrade
+    approve "$module" "http://127.0.0.1:$port"
+}
 refuses_upgrade() { # MODULE MESSAGE
+    start
+    approve "$1" "http://127.0.0.1:$port"
+    stop
     (module=$1 coordinate --upgrade) >out 2>err
     [ $? = 6 ] || fail "$1 is not refused: $(tail -3 err)"
     says "$2" err
@@ -184,7 +191,7 @@ native "$club/club.c" -DRULES=2 -DBONUS=1 -o bonus.so
 refuses_upgrade bonus.so '"movements": a migration leaves 1 more in member.cash'
 native "$club/club.c" -DRULES=2 -o next.so
 module=next.so
-start --upgrade
+upgrade
 await is_upgraded || fail "an old breach prevents an upgrade"
 send 0 "$(joined 10)"
 has_alert invariants && ! has_alert books || fail "the alerts after an upgrade"
@@ -250,7 +257,7 @@ if can_run "WebAssembly rules" wasi; then
     refuses_upgrade renumbered.wasm 'the value "each" of Counted.step must keep its number 1'
     wasm -DRULES=2 -DUNLUCKY=5 -o unlucky.wasm
     refuses_upgrade unlucky.wasm 'would break their invariant "luck"'
-    start --upgrade
+    upgrade
     await is_upgraded || fail "the new rules are not adopted"
     ! file_has "replaying the ledger" sequencer.log || fail "an upgrade replays batches of WebAssembly rules"
 

@@ -65,7 +65,7 @@ send a BookLent A
 first=$sequence
 dsdn-replay inspect a --require authorised --follow --where 'outcome == OK' >inspected 2>inspect.log &
 pid[inspect]=$!
-dsdn-replay --verify a --rules rules.txt --require authorised --follow --to seq:7 &>follow.log &
+dsdn-replay --verify a --rules rules.txt --require authorised --follow --to seq:9 &>follow.log &
 pid[follow]=$!
 if can_run "the mirror" postgres; then
     LD_PRELOAD='' postgres_init -c fsync=off
@@ -76,6 +76,7 @@ await mirrors "SELECT title FROM dsdn.loan" A || fail "the mirror does not start
 until_says BookLent inspected
 pass_time 27 a
 send a BookLent Late # it is due at about the time of the upgrade
+approve v2.wasm "${address[a]}"
 stop a
 
 # ---- an upgrade: a wrong one, and one that is killed after its batch was signed
@@ -99,6 +100,7 @@ await mirrors "SELECT title FROM dsdn.loan, dsdn.renewer WHERE renewals = 1" A |
 send a BookLent C
 pass_time 22 a
 send a LoanRenewed A
+approve v3.wasm "${address[a]}"
 stop a
 catalogue=v1.wasm cannot_start "ends at rules 1" a
 catalogue=moved.wasm cannot_start "has recorded the WebAssembly module" a
@@ -173,6 +175,7 @@ catalogue=v1.so
 found_ledger --parameter attest_every=2
 start a
 for title in A B C D; do send a BookLent $title --catalogue v1.so; done
+approve moved.wasm "${address[a]}"
 stop a
 catalogue=v2.wasm cannot_start "rows of batch" a --upgrade
 catalogue=moved.wasm
@@ -205,11 +208,14 @@ found_ledger --parameter attest_every=1000
 jq --arg key "$(new_key quorum)" '.payload += {quorum_members: [$key], quorum_threshold_pct: 67}' genesis.json >edited && mv edited genesis.json
 start a --idle 3600000 --standby "$(new_key c)"
 send a BookLent A
+approve v3.wasm "${address[a]}" # the rollback brings this approval back
 stop a
 dsdn-replay query a --table head --format ndjson >head.json 2>err
 [ -z "${pid[mirror]:-}" ] || start_mirror --schema forked
 catalogue=v2.wasm
 start a --upgrade
+approve v2.wasm "${address[a]}"
+until_answers a ledger '"protocol":"5.2.0"'
 send a LoanRenewed A
 stop a
 await mirrors "SELECT count(*) FROM forked.renewer" 1 || fail "the mirror does not follow the upgrade"

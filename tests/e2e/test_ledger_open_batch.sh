@@ -22,6 +22,7 @@ found_ledger
 start a --idle 3600000
 asks without_the_option
 [ ! -e a/batches.journal ] || fail "a ledger without preconfirmations has their journal"
+approve v2.so "${address[a]}"
 stop a
 
 start_alone --delay 3600000

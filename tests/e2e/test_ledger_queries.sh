@@ -15,6 +15,7 @@ start_devnet --blocks every=100 --first-blocks 3
 found_ledger --parameter attest_every=1000 --parameter fork_window=10000 --parameter origin_lag_max=10000
 add_quorum
 start a --idle 3600000 --standby "$(new_key b)"
+approve v2.wasm "${address[a]}"
 timeout $((3 * patience)) python3 "$offers/queries.py" "${address[a]}" "$url" >client.log 2>&1 &
 pid[client]=$!
 until_says "ready for the upgrade" client.log

@@ -13,7 +13,7 @@ module 1
 catalogue=v1.so
 start_devnet --blocks every=150 --first-blocks 3
 found_ledger
-jq '.payload.version_patch = 0' genesis.json >edited && mv edited genesis.json
+as_released_genesis
 link=127.0.0.1:$(free_port)
 priority=(--priority-key "$(new_key app)")
 sequencer=("${priority[@]}" --standby "$(new_key b)" --standby-address "$link")

@@ -23,6 +23,7 @@ catalogue='' start a --standby "$(new_key b)"
 catalogue='' start b
 until_answers b ready STANDBY
 until_answers a metrics 'ability="serve_history"} 1'
+approve v2.wasm "${address[a]}"
 stop a
 catalogue=v2.wasm start a --upgrade --idle 100
 until_answers b schema Visited

@@ -12,7 +12,7 @@ module 1
 catalogue=v1.so
 start_devnet --blocks submit --first-blocks 3
 found_ledger
-jq '.payload.version_patch = 0' genesis.json >edited && mv edited genesis.json # as release 0.5.0 wrote it
+as_released_genesis
 start a
 new_key user >/dev/null
 

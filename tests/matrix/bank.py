@@ -67,6 +67,8 @@ class Bank:
         parameters = {parameter["key"]: parameter["value"] for parameter in genesis["payload"]["params"]}
         parameters.update(attest_every=attest_every, fork_window=3, origin_lag_max=4)
         genesis["payload"].update(common_members(parameters), genesis_time=str(chain.head.time_ms))
+        # Without the one approver that `init` names, so that the sequencer upgrades alone.
+        genesis["payload"].update(version_patch=1, profile=genesis["payload"]["profile"][:-76])
         Path("genesis.json").write_text(json.dumps(genesis))
         output_of("dsdn-replay", chain.source, "--genesis", "genesis.json", "--state", "founded", statuses=(0, 6))
         self.genesis = Path("founded/genesis.bin").read_bytes()
