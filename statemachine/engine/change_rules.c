@@ -7,7 +7,7 @@
 
 #include "statemachine/engine/prepare_parts.h"
 #include "statemachine/rules.h"
-#include "statemachine/rules/consent.h"
+#include "statemachine/consent.h"
 #include "statemachine/state/reshape.h"
 
 static bool is_trial(const struct dsdn_engine *e)

@@ -1,8 +1,8 @@
 /* built_in.c: the events, tables and reducers that every ledger has, native or WebAssembly. */
 #include "statemachine/rules.h"
 
+#include "statemachine/consent.h"
 #include "statemachine/references.h"
-#include "statemachine/rules/consent.h"
 
 #define DSDN_EVENTS_DEFINE
 #define DSDN_TABLES_DEFINE

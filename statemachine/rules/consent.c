@@ -1,5 +1,5 @@
 /* consent.c: the approvers in the state: who they are, what they back, and what they have decided. */
-#include "statemachine/rules/consent.h"
+#include "statemachine/consent.h"
 
 #include "statemachine/partial.h"
 #include "statemachine/rules/built_in.h"

@@ -1,7 +1,7 @@
 /* consent.h: how the engine and the built-in reducers change the rows of statemachine/approvers.h.  The rows
  * are reserved. */
-#ifndef DSDN_STATEMACHINE_RULES_CONSENT_H
-#define DSDN_STATEMACHINE_RULES_CONSENT_H
+#ifndef DSDN_STATEMACHINE_CONSENT_H
+#define DSDN_STATEMACHINE_CONSENT_H
 
 #include "statemachine/approvers.h"
 
