@@ -20,6 +20,7 @@ WITHOUT_EFFECT = {
     "--timeout": "ends a run without a verdict",
     "--help": "runs nothing",
     "capsule --published": "names where the page reads the days; the page compares its own verdict with the sender's",
+    "capsule --reading-key": "needs WebAssembly rules, so adversary.py has it",
     "--output": "says where the result goes",
     "--force": "allows a file to be replaced",
     "--json": "is another form of the decided verdict",

@@ -307,7 +307,7 @@ class Ledger(History):
 
     def found(self) -> dict[str, object]:
         options = f"--network matrix --key ../sequencer.key --da {self.chain.source}?namespace={NAMESPACE.hex()} -o genesis.json"
-        output_of("dsdn-coordinator", "init", *self.catalogue, *options.split())
+        output_of("dsdn-coordinator", "init", "--public", *self.catalogue, *options.split())
         written = json.loads(Path("genesis.json").read_text())["payload"]
         return {**written, **common_members(self.parameters), "genesis_time": str(self.chain.head.time_ms)}
 

@@ -42,7 +42,8 @@ def of_page(path: Path) -> Facts:
 def of_statement(path: Path) -> Facts:
     statement = json.loads(path.read_text())
     balances = {name: int(statement[f"{name}_balance"]["balance"].replace(".", "")) for name in ("opening", "closing")}
-    return {**balances, "valid": statement["complete"]}
+    falls_short = "INCOMPLETE:" in statement["verdict"]  # `complete` concerns only the period, and not the assurance
+    return {**balances, "valid": statement["complete"] and not falls_short}
 
 
 def of_cosignature(path: Path) -> Facts:
