@@ -65,13 +65,13 @@ static bool write_change(struct dsdn_text *t, const struct dsdn_state *s, const 
                          struct indexed_change *c)
 {
     const struct dsdn_table *table = &s->tables[old->table];
-    const uint32_t row = ledger_find_row(s, old->table, old->key);
+    const uint32_t row = row_find(s, old->table, old->key);
     uint8_t value_hash[32] = {0};
     if (row != DSDN_NO_ROW) dsdn_state_value_hash(s, old->table, row, value_hash);
     if (dsdn_equal32(value_hash, old->value_hash)) return false;
     dsdn_text_open(t, '{');
     *c = (struct indexed_change){.table = old->table, .at = (uint32_t)t->len - 1};
-    ledger_write_row(t, s, old->table, old->key);
+    row_write_entry(t, s, old->table, old->key);
     dsdn_text_close(t, '}');
     c->len = (uint32_t)t->len - c->at;
     if (old->row_len) c->before = (struct dsdn_view){s->old_rows + old->row_at, old->row_len};

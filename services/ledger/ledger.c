@@ -75,7 +75,7 @@ void ledger_close(struct ledger *l)
     ledger_link_close(&l->recall.link);
     ledger_standby_close(&l->standby);
     ledger_takeover_close(&l->takeover);
-    ledger_forget_orders(l);
+    row_orders_forget(&l->orders);
     free(l->nonces);
     ledger_preconfirm_close(&l->preconfirm);
     ledger_alerts_close(&l->alerts);

@@ -24,7 +24,7 @@
 #include "services/ledger/ledger_upgrade.h"
 #include "services/ledger/ledger_waiting.h"
 #include "services/ledger/outcomes.h"
-#include "views/selection.h"
+#include "views/row_answer.h"
 #include "services/sequencer/sequencer.h"
 #include "sinks/publish/ledger_hooks.h"
 
@@ -49,7 +49,7 @@ struct ledger {
     struct ledger_preconfirm preconfirm;
     struct ledger_meanwhile meanwhile;
     struct ledger_changes changes;
-    uint32_t *orders[DSDN_STATE_TABLES_MAX]; /* the rows of each table by key; NULL: not asked for ... */
+    struct row_orders orders;                /* those that were asked for ... */
     uint64_t orders_next, orders_rollbacks;  /* ... since the log got here */
     struct ledger_inclusion {
         uint64_t next, rollbacks, height; /* of the batch that was last asked for; next is 1 + its sequence */
@@ -84,16 +84,22 @@ int ledger_begin_tick(void *self, struct dsdn_error *error);
 int ledger_prepare_batches(void *self, struct dsdn_error *error);
 int ledger_posted(void *self, struct dsdn_error *error);
 
-/* ---- ledger_routes.c ---- */
+/* ---- outcome_routes.c ---- */
 
 /* Writes the members from `sequence` on, of a transaction's outcome. */
 void ledger_write_outcome(const struct ledger *l, struct dsdn_text *t, const struct outcome_row *row);
 /* The same for one in the log, with `included_height`. */
 void ledger_write_included(struct ledger *l, struct dsdn_text *t, const struct outcome_row *row);
+/* Writes `changes` and perhaps `changes_truncated` (statemachine/engine/changed_rows.h). */
+void ledger_write_changes(const struct ledger *l, struct dsdn_text *t, struct dsdn_view changes);
 /* Whether the transaction is preconfirmed, or has an outcome in a batch that is not settled. */
 bool ledger_has_recent_outcome(const struct ledger *l, const uint8_t id[32]);
-void ledger_serve(void *self, struct dsdn_request *r);
 void ledger_serve_transaction(void *self, struct dsdn_request *r);
+void ledger_serve_reference(void *self, struct dsdn_request *r);
+
+/* ---- ledger_routes.c ---- */
+
+void ledger_serve(void *self, struct dsdn_request *r);
 void ledger_serve_script(void *self, struct dsdn_request *r);
 
 /* These answer the request if they return false or NULL. */
@@ -121,16 +127,12 @@ void ledger_serve_schema(void *self, struct dsdn_request *r);
 
 /* ---- ledger_rows.c ---- */
 
-uint32_t ledger_find_row(const struct dsdn_state *s, uint32_t table, const uint8_t *key);
-/* Writes the members `table`, `key` and `row`, which is null for an absent key. */
-void ledger_write_row(struct dsdn_text *t, const struct dsdn_state *s, uint32_t table, const uint8_t *key);
 struct selection_query ledger_selection_query(const struct dsdn_request *r);
 int ledger_read_selection(const struct ledger *l, const char *table, const struct selection_query *query, struct selection *s,
                           struct dsdn_error *error);
 /* Whether the request is one for rows that can be answered from the preconfirmed state, and asks for that. */
 bool ledger_reads_preconfirmed(const struct ledger *l, const struct dsdn_request *r);
-void ledger_forget_orders(struct ledger *l);
-void ledger_serve_row(void *self, struct dsdn_request *r);
+/* GET /row and /rows */
 void ledger_serve_rows(void *self, struct dsdn_request *r);
 
 /* ---- routes.c ---- */

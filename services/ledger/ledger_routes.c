@@ -2,7 +2,6 @@
 #include "services/ledger/ledger.h"
 
 #include "net/request_parts.h"
-#include "statemachine/final.h"
 #include "views/consent.h"
 
 #include <assert.h>
@@ -119,56 +118,6 @@ void ledger_end_answer(struct dsdn_request *r, struct dsdn_text *t)
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
     dsdn_answer_text(r, 200, "application/json", t);
-}
-
-/* ---- transactions ---- */
-
-void ledger_write_outcome(const struct ledger *l, struct dsdn_text *t, const struct outcome_row *row)
-{
-    dsdn_text_member_u64(t, "sequence", row->sequence);
-    dsdn_text_member_u64(t, "bundle", row->bundle);
-    dsdn_text_member_u64(t, "rejected_events", row->rejected_cnt);
-    if (row->rejected_cnt) serve_write_rejection(&l->seq, t, row->event, row->outcome);
-}
-
-/* The answers of one pass are mostly from one batch. */
-void ledger_write_included(struct ledger *l, struct dsdn_text *t, const struct outcome_row *row)
-{
-    struct ledger_inclusion *last = &l->inclusion;
-    if (last->next != row->sequence + 1 || last->rollbacks != l->seq.host.log.rollbacks)
-        *last = (struct ledger_inclusion){row->sequence + 1, l->seq.host.log.rollbacks,
-                                          dsdn_follow_included_height(l->seq.follow, row->sequence)};
-    ledger_write_outcome(l, t, row);
-    dsdn_text_key(t, "included_height");
-    if (last->height)
-        dsdn_text_u64(t, last->height);
-    else
-        dsdn_text_null(t);
-}
-
-bool ledger_has_recent_outcome(const struct ledger *l, const uint8_t id[32])
-{
-    const struct outcomes_view v = outcomes_view(l->outcomes);
-    struct outcome_row row;
-    return ledger_preconfirm_holds(l, id) || (outcomes_find(&v, id, &row) && row.sequence >= dsdn_follow_settled(l->seq.follow));
-}
-
-void ledger_serve_transaction(void *self, struct dsdn_request *r)
-{
-    struct ledger *l = self;
-    const struct outcomes_view v = outcomes_view(l->outcomes);
-    struct outcome_row row;
-    struct dsdn_text t;
-    if (!outcomes_find(&v, r->values[0].id, &row)) {
-        dsdn_answer_error(r, 404, "NOT_FOUND",
-                          "no outcome is known; to learn whether there can still be one, POST the transaction to /transactions");
-        return;
-    }
-    ledger_begin_answer(&t);
-    ledger_write_stamp(l, &t);
-    dsdn_text_member_string(&t, "state", row.sequence < v.final ? "final" : "included");
-    ledger_write_included(l, &t, &row);
-    ledger_end_answer(r, &t);
 }
 
 /* ---- the ledger ---- */

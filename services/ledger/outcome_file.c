@@ -4,7 +4,9 @@
 #include "log/index.h"
 #include "log/io.h"
 #include "log/private_dir.h"
+#include "statemachine/engine/changed_rows.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <limits.h>
 #include <lmdb.h>
@@ -13,10 +15,12 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-enum { FORMAT = 1, CRC_LEN = 4, ROW_LEN = 24, COVERAGE_LEN = 84 };
+enum { FORMAT = 1, CRC_LEN = 4, ROW_LEN = 24, COVERAGE_LEN = 84, PLACE_LEN = 12 };
 
 /* A transaction holds its changed pages in memory.  Each row can split a leaf and a few branches. */
 enum { TRANSACTION_ROWS = 4096, PAGES_A_ROW = 8, SPARE_PAGES = 256 };
+/* Changes are appended, so the room of one row is enough for BYTES_A_ROW of them. */
+enum { TRANSACTION_BYTES = 8 << 20, BYTES_A_CHANGE = 32, BYTES_A_ROW = 4096 };
 
 struct outcome_file {
     MDB_env *env;
@@ -54,11 +58,13 @@ static int step(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_op 
 {
     const int rc = mdb_cursor_get(cursor, key, value, op);
     if (rc) return rc;
-    const size_t len = key->mv_size == sizeof coverage_key ? COVERAGE_LEN : ROW_LEN;
+    if (value->mv_size <= CRC_LEN) return MDB_CORRUPTED;
+    const size_t len = value->mv_size - CRC_LEN;
     const uint8_t *bytes = value->mv_data;
-    return value->mv_size == len + CRC_LEN && dsdn_load32(bytes + len) == crc_of(key, bytes, len)
-               ? 0
-               : MDB_CORRUPTED;
+    const bool fits = key->mv_size == PLACE_LEN             ? len <= DSDN_CHANGES_LEN_MAX
+                      : key->mv_size == sizeof coverage_key ? len == COVERAGE_LEN
+                                                            : len == ROW_LEN;
+    return fits && dsdn_load32(bytes + len) == crc_of(key, bytes, len) ? 0 : MDB_CORRUPTED;
 }
 
 static int search(MDB_cursor *cursor, const MDB_val *wanted, MDB_val *value)
@@ -75,7 +81,8 @@ static int search(MDB_cursor *cursor, const MDB_val *wanted, MDB_val *value)
     return mdb_cmp(txn, table, &key, wanted) < 0 ? MDB_NOTFOUND : MDB_CORRUPTED;
 }
 
-static int get(struct outcome_file *f, struct dsdn_view key, uint8_t *out, size_t len,
+/* `out` has room for the longest value of such a key.  `len` may be NULL. */
+static int get(struct outcome_file *f, struct dsdn_view key, uint8_t *out, size_t *len,
                struct dsdn_error *error)
 {
     const MDB_val wanted = {key.len, (void *)(uintptr_t)key.bytes};
@@ -86,7 +93,8 @@ static int get(struct outcome_file *f, struct dsdn_view key, uint8_t *out, size_
     int rc = f->unmapped ? ENOMEM : mdb_txn_begin(f->env, NULL, MDB_RDONLY, &txn);
     if (!rc) rc = mdb_cursor_open(txn, f->table, &cursor);
     if (!rc) rc = search(cursor, &wanted, &value);
-    if (!rc) memcpy(out, value.mv_data, len);
+    if (!rc) memcpy(out, value.mv_data, value.mv_size - CRC_LEN);
+    if (!rc && len) *len = value.mv_size - CRC_LEN;
     mdb_cursor_close(cursor);
     mdb_txn_abort(txn);
     pthread_mutex_unlock(&f->map);
@@ -98,7 +106,7 @@ int outcome_file_get(struct outcome_file *f, const uint8_t key[32], struct outco
                      struct dsdn_error *error)
 {
     uint8_t value[ROW_LEN];
-    const int rc = get(f, (struct dsdn_view){key, 32}, value, sizeof value, error);
+    const int rc = get(f, (struct dsdn_view){key, 32}, value, NULL, error);
     if (rc) return rc;
     memcpy(row->key, key, 32);
     row->sequence = dsdn_load64(value);
@@ -106,10 +114,25 @@ int outcome_file_get(struct outcome_file *f, const uint8_t key[32], struct outco
     return DSDN_OK;
 }
 
+static struct dsdn_view place_key(uint64_t sequence, uint32_t bundle, uint8_t key[PLACE_LEN])
+{
+    dsdn_store64_be(key, sequence);
+    dsdn_store32(key + sizeof sequence, __builtin_bswap32(bundle));
+    return (struct dsdn_view){key, PLACE_LEN};
+}
+
+int outcome_file_get_changes(struct outcome_file *f, uint64_t sequence, uint32_t bundle,
+                             struct dsdn_buffer *changes, struct dsdn_error *error)
+{
+    uint8_t key[PLACE_LEN];
+    const int rc = dsdn_buffer_reserve(changes, DSDN_CHANGES_LEN_MAX, error);
+    return rc ? rc : get(f, place_key(sequence, bundle, key), changes->bytes, &changes->len, error);
+}
+
 static int get_coverage(struct outcome_file *f, struct outcome_coverage *coverage, struct dsdn_error *error)
 {
     uint8_t value[COVERAGE_LEN];
-    const int rc = get(f, (struct dsdn_view){coverage_key, sizeof coverage_key}, value, sizeof value, error);
+    const int rc = get(f, (struct dsdn_view){coverage_key, sizeof coverage_key}, value, NULL, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     if (dsdn_load32(value) != FORMAT || !dsdn_equal32(value + 4, f->genesis))
         return dsdn_fail_at(error, DSDN_E_CHECKSUM, f->path, DSDN_NO_OFFSET,
@@ -181,6 +204,41 @@ static int commit(struct outcome_file *f, const struct outcome_row *rows, size_t
     if (!rc) return mdb_txn_commit(txn);
     mdb_txn_abort(txn);
     return rc;
+}
+
+static int put_change(MDB_cursor *cursor, const struct outcome_changes *changes, size_t number)
+{
+    const struct outcome_change *c = &changes->list[number];
+    uint8_t key[PLACE_LEN], value[DSDN_CHANGES_LEN_MAX + CRC_LEN];
+    assert(c->len <= DSDN_CHANGES_LEN_MAX);
+    memcpy(value, changes->bytes.bytes + c->at, c->len);
+    return put(cursor, place_key(c->sequence, c->bundle, key), value, c->len);
+}
+
+/* Stores as many from *next on as one transaction should have, and moves *next past them. */
+static int commit_changes(struct outcome_file *f, const struct outcome_changes *changes, size_t *next)
+{
+    MDB_txn *txn = NULL;
+    MDB_cursor *cursor = NULL;
+    size_t end = *next, bytes = 0;
+    while (end < changes->cnt && bytes < TRANSACTION_BYTES)
+        bytes += BYTES_A_CHANGE + changes->list[end++].len;
+    int rc = map_with_room(f, bytes / BYTES_A_ROW);
+    if (!rc) rc = mdb_txn_begin(f->env, NULL, 0, &txn);
+    if (!rc) rc = mdb_cursor_open(txn, f->table, &cursor);
+    while (!rc && *next < end) rc = put_change(cursor, changes, (*next)++);
+    mdb_cursor_close(cursor);
+    if (!rc) return mdb_txn_commit(txn);
+    mdb_txn_abort(txn);
+    return rc;
+}
+
+int outcome_file_put_changes(struct outcome_file *f, const struct outcome_changes *changes,
+                             struct dsdn_error *error)
+{
+    int rc = 0;
+    for (size_t next = 0; !rc && next < changes->cnt;) rc = commit_changes(f, changes, &next);
+    return rc ? fail_lmdb(f, rc, "write", error) : DSDN_OK;
 }
 
 /* Of rows with one key, the oldest is stored last. */

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/engine/changed_rows.h"
 #include "statemachine/rejections.h"
 
 #include <assert.h>
@@ -30,8 +31,9 @@ static int add_bundle(struct outcome_rows *t, const struct dsdn_prepared *batch,
     return outcome_rows_add(t, &row, error);
 }
 
-int outcome_rows_add_batch(struct outcome_rows *t, const struct dsdn_engine *e,
-                           const struct dsdn_prepared *batch, struct dsdn_error *error)
+int outcome_rows_add_batch(struct outcome_rows *t, struct outcome_changes *changes,
+                           const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                           struct dsdn_error *error)
 {
     uint32_t use_cnt, next_use = 0;
     const struct dsdn_nonce_use *uses = dsdn_engine_nonce_uses(e, &use_cnt);
@@ -39,7 +41,10 @@ int outcome_rows_add_batch(struct outcome_rows *t, const struct dsdn_engine *e,
         const bool used_nonce = next_use < use_cnt && uses[next_use].bundle == i;
         next_use += used_nonce;
         if (!used_nonce && batch->bundles[i].bundle.kind != DSDN_BUNDLE_POOL) continue;
-        const int rc = add_bundle(t, batch, i, used_nonce, error);
+        const struct dsdn_view changed = dsdn_engine_changed_rows(e, &batch->bundles[i]);
+        int rc = add_bundle(t, batch, i, used_nonce, error);
+        if (!rc && changed.len)
+            rc = outcome_changes_add(changes, batch->batch.header.sequence, i, changed, error);
         if (rc) return rc;
     }
     assert(next_use == use_cnt);
@@ -96,13 +101,16 @@ int outcome_replay_step(struct outcome_replay *r, struct dsdn_follow *follow,
         rc = dsdn_prepare(&r->batch, catalogue, dsdn_engine_seed(r->engine), record.batch, record.len, error);
     if (!rc) rc = dsdn_engine_judge(r->engine, &r->batch, &dsdn_certificate_verified, error);
     if (!rc) rc = dsdn_engine_apply(r->engine, &r->batch, error);
-    return rc || sequence < r->from ? rc : outcome_rows_add_batch(&r->rows, r->engine, &r->batch, error);
+    return rc || sequence < r->from
+               ? rc
+               : outcome_rows_add_batch(&r->rows, &r->changes, r->engine, &r->batch, error);
 }
 
 void outcome_replay_end(struct outcome_replay *r)
 {
     dsdn_engine_free(r->engine);
     outcome_rows_free(&r->rows);
+    outcome_changes_free(&r->changes);
     dsdn_prepared_free(&r->batch);
     dsdn_buffer_free(&r->bytes);
     *r = (struct outcome_replay){0};

@@ -13,21 +13,24 @@
 #ifndef DSDN_SERVICES_LEDGER_OUTCOME_REPLAY_H
 #define DSDN_SERVICES_LEDGER_OUTCOME_REPLAY_H
 
+#include "services/ledger/outcome_changes.h"
 #include "services/ledger/outcome_rows.h"
 #include "statemachine/follow.h"
 
 void outcome_attempt_key(const uint8_t id[32], uint8_t key[32]);
 void outcome_floor_key(const uint8_t author[32], uint8_t key[32]);
 
-/* Adds the outcomes and attempts of the batch that the engine applied last. */
-int outcome_rows_add_batch(struct outcome_rows *t, const struct dsdn_engine *e,
-                           const struct dsdn_prepared *batch, struct dsdn_error *error);
+/* Adds the outcomes and attempts of the batch that the engine applied last, and what each has changed. */
+int outcome_rows_add_batch(struct outcome_rows *t, struct outcome_changes *changes,
+                           const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                           struct dsdn_error *error);
 
 /* Applies the follower's final batches again, on an engine of its own.  Zeroed, it has not begun. */
 struct outcome_replay {
     struct dsdn_engine *engine;
-    uint64_t from;            /* the first batch whose rows are wanted */
-    struct outcome_rows rows; /* the caller takes them out */
+    uint64_t from;                  /* the first batch whose rows are wanted */
+    struct outcome_rows rows;       /* the caller takes them out, */
+    struct outcome_changes changes; /* and these too */
     struct dsdn_prepared batch;
     struct dsdn_buffer bytes;
 };

@@ -9,6 +9,7 @@
 #include "log/hash_table.h"
 #include "log/source.h"
 #include "statemachine/nonces.h"
+#include "statemachine/references.h"
 
 struct outcome_row {
     uint8_t key[32];
@@ -22,6 +23,16 @@ struct outcome_row {
         struct dsdn_nonces nonces;
     };
 };
+
+/* It has no key, since a reference does not remember the ID. */
+static inline struct outcome_row outcome_of_reference(const struct dsdn_reference_use *use)
+{
+    return (struct outcome_row){.sequence = use->sequence,
+                                .bundle = use->bundle,
+                                .rejected_cnt = use->rejected_cnt,
+                                .event = use->first_rejected,
+                                .outcome = use->outcome};
+}
 
 /* Zeroed, it is empty. */
 struct outcome_rows {

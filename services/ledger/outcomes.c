@@ -11,7 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { GROUP_ROWS = 120000, REPLAY_STEP_MS = 10, RETRY_MS = 10000, QUICK_OPEN_BYTES = 256 << 20 };
+enum { GROUP_ROWS = 120000, GROUP_BYTES = 32 << 20 /* of changes */ };
+enum { REPLAY_STEP_MS = 10, RETRY_MS = 10000, QUICK_OPEN_BYTES = 256 << 20 };
 
 /* The state after a batch. */
 struct mark {
@@ -28,6 +29,7 @@ struct job {
     struct outcome_file *file;
     struct outcome_row *rows;
     size_t row_cnt;
+    struct outcome_changes changes;
     uint64_t next; /* the rows end before this batch */
     struct outcome_coverage coverage;
     bool deletes; /* before it opens */
@@ -49,6 +51,8 @@ struct outcomes {
     bool is_damaged; /* the file is to be replaced */
     uint64_t follow_first, recent_first;
     struct outcome_rows recent;
+    struct outcome_changes recent_changes;
+    struct dsdn_buffer found;   /* the changes that were last read from the file */
     struct dsdn_buffer marks;   /* of the states with recent_first to next batches */
     struct outcome_rows nonces; /* by author: before each transaction that is not final */
 
@@ -85,6 +89,7 @@ static void roll_back(struct outcomes *o, uint64_t next)
     if (next >= next_of(o)) return;
     assert(next >= o->recent_first); /* only final rows leave the memory */
     outcome_rows_keep(&o->recent, 0, next);
+    outcome_changes_keep(&o->recent_changes, 0, next);
     outcome_rows_keep(&o->nonces, 0, next);
     o->marks.len = (next - o->recent_first + 1) * sizeof(struct mark);
 }
@@ -125,7 +130,7 @@ int outcomes_add(struct outcomes *o, const struct dsdn_engine *e, const struct d
     if (batch->batch.header.sequence != next_of(o))
         return dsdn_fail(error, DSDN_E_CHAIN, "the index of outcomes has missed batch %llu",
                          (unsigned long long)next_of(o));
-    int rc = outcome_rows_add_batch(&o->recent, e, batch, error);
+    int rc = outcome_rows_add_batch(&o->recent, &o->recent_changes, e, batch, error);
     if (!rc) rc = add_nonces(o, e, batch, error);
     return rc ? rc : add_mark(o, head, error);
 }
@@ -197,10 +202,10 @@ static void open_file(struct job *job)
 static void run_job(struct work_item *item)
 {
     struct job *job = (struct job *)item;
-    if (job->file)
-        (void)outcome_file_put(job->file, job->rows, job->row_cnt, &job->coverage, &job->failure);
-    else
+    if (!job->file)
         open_file(job);
+    else if (!outcome_file_put_changes(job->file, &job->changes, &job->failure))
+        (void)outcome_file_put(job->file, job->rows, job->row_cnt, &job->coverage, &job->failure);
 }
 
 /* If the log begins elsewhere than the file's rows, the floors are made again.  The old rows stay true. */
@@ -221,6 +226,7 @@ static void forget_saved(struct outcomes *o, uint64_t next)
 {
     const size_t gone = (next - o->recent_first) * sizeof(struct mark);
     outcome_rows_keep(&o->recent, next, UINT64_MAX);
+    outcome_changes_keep(&o->recent_changes, next, UINT64_MAX);
     o->marks.len -= gone;
     memmove(o->marks.bytes, o->marks.bytes + gone, o->marks.len);
     o->recent_first = next;
@@ -229,6 +235,7 @@ static void forget_saved(struct outcomes *o, uint64_t next)
 static void finish_replay_group(struct outcomes *o)
 {
     outcome_rows_free(&o->replay.rows);
+    outcome_changes_free(&o->replay.changes);
     if (has_gap(o)) return;
     outcome_replay_end(&o->replay);
     dsdn_line(o->options.lines, DSDN_INFO, "outcomes", "the index of outcomes covers the log");
@@ -253,6 +260,7 @@ static void end_job(struct work_item *item)
     o->running = JOB_NONE;
     free(job->rows);
     job->rows = NULL;
+    outcome_changes_free(&job->changes);
     if (job->failure.code) {
         note_failure(o, &job->failure);
         return;
@@ -298,12 +306,14 @@ static void start_opening(struct outcomes *o, struct workers *workers)
 }
 
 /* The worker sorts a copy, while the table goes on answering. */
-static void start_saving(struct outcomes *o, enum job_kind kind, const struct outcome_rows *t, struct job job,
-                         struct workers *workers)
+static void start_saving(struct outcomes *o, enum job_kind kind, const struct outcome_rows *t,
+                         const struct outcome_changes *changes, struct job job, struct workers *workers)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     job.rows = malloc((job.row_cnt + 1) * sizeof *job.rows);
-    if (!job.rows) {
+    if (!job.rows || outcome_changes_copy(changes, job.next, &job.changes, NULL)) {
+        free(job.rows);
+        outcome_changes_free(&job.changes);
         dsdn_fail(&why, DSDN_E_NO_MEMORY, "no memory to save %zu outcomes", job.row_cnt);
         note_failure(o, &why);
         return;
@@ -321,7 +331,7 @@ static void save_recent(struct outcomes *o, uint64_t next, struct workers *worke
         job.coverage = (struct outcome_coverage){true, o->coverage.first, next, {0}};
         memcpy(job.coverage.hash, mark_at(o, next)->hash, 32);
     }
-    start_saving(o, JOB_SAVE_RECENT, &o->recent, job, workers);
+    start_saving(o, JOB_SAVE_RECENT, &o->recent, &o->recent_changes, job, workers);
 }
 
 /* A restart begins at the restart point or at the settled point, so the file should reach both first. */
@@ -330,6 +340,7 @@ static bool saving_is_due(const struct outcomes *o, uint64_t final)
     const uint64_t settled = dsdn_follow_settled(o->options.follow);
     if (final == o->recent_first || !is_confirmed(o)) return false;
     return outcome_rows_below(&o->recent, final) >= GROUP_ROWS ||
+           outcome_changes_bytes(&o->recent_changes, final) >= GROUP_BYTES ||
            dsdn_follow_restart_point(o->options.follow, final) > o->recent_first ||
            (settled && settled + (final > settled ? final - settled : 0) / 2 > o->recent_first);
 }
@@ -352,7 +363,8 @@ static const struct dsdn_sys_row_head *replayed_head(const struct outcomes *o)
 
 static bool has_replayed_group(const struct outcomes *o)
 {
-    return replayed_head(o)->sequence >= o->follow_first || o->replay.rows.cnt >= GROUP_ROWS;
+    return replayed_head(o)->sequence >= o->follow_first || o->replay.rows.cnt >= GROUP_ROWS ||
+           o->replay.changes.bytes.len >= GROUP_BYTES;
 }
 
 static void save_replayed(struct outcomes *o, struct workers *workers)
@@ -360,13 +372,14 @@ static void save_replayed(struct outcomes *o, struct workers *workers)
     const struct dsdn_sys_row_head *head = replayed_head(o);
     struct job job = {
         .row_cnt = o->replay.rows.cnt,
+        .next = head->sequence,
         .coverage = {true, o->coverage.exists ? o->coverage.first : o->replay.from, head->sequence, {0}}};
     memcpy(job.coverage.hash, head->batch_hash, 32);
     if (head->sequence == o->follow_first) { /* and so it joins what this process has saved */
         job.coverage.next = o->recent_first;
         memcpy(job.coverage.hash, mark_at(o, o->recent_first)->hash, 32);
     }
-    start_saving(o, JOB_SAVE_REPLAYED, &o->replay.rows, job, workers);
+    start_saving(o, JOB_SAVE_REPLAYED, &o->replay.rows, &o->replay.changes, job, workers);
 }
 
 static void replay_until(struct outcomes *o, uint64_t end_ms, struct workers *workers)
@@ -461,6 +474,8 @@ void outcomes_close(struct outcomes *o)
     if (o->is_damaged) (void)outcome_file_delete(o->dir, NULL);
     outcome_replay_end(&o->replay);
     outcome_rows_free(&o->recent);
+    outcome_changes_free(&o->recent_changes);
+    dsdn_buffer_free(&o->found);
     outcome_rows_free(&o->nonces);
     dsdn_buffer_free(&o->marks);
     free(o);
@@ -493,6 +508,16 @@ bool outcomes_find(const struct outcomes_view *v, const uint8_t id[32], struct o
     if (find_row(v->outcomes, id, row) == PRESENT) return row->sequence < v->included;
     outcome_attempt_key(id, key);
     return find_row(v->outcomes, key, row) == PRESENT && row->sequence < v->included;
+}
+
+struct dsdn_view outcomes_changes(struct outcomes *o, uint64_t sequence, uint32_t bundle)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (sequence >= o->recent_first) return outcome_changes_find(&o->recent_changes, sequence, bundle);
+    if (!is_usable(o) || !is_confirmed(o)) return (struct dsdn_view){};
+    const int rc = outcome_file_get_changes(o->file, sequence, bundle, &o->found, &why);
+    if (rc && rc != DSDN_E_NOT_FOUND) note_failure(o, &why);
+    return rc ? (struct dsdn_view){} : (struct dsdn_view){o->found.bytes, o->found.len};
 }
 
 static struct dsdn_nonces final_nonces(const struct outcomes_view *v, const uint8_t author[32])

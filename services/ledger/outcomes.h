@@ -91,4 +91,8 @@ enum fate outcomes_fate(const struct outcomes_view *v, const struct transaction_
  * proves nothing. */
 bool outcomes_find(const struct outcomes_view *v, const uint8_t id[32], struct outcome_row *row);
 
+/* The rows that the transaction at this place of the log has changed (statemachine/engine/changed_rows.h),
+ * until the next question.  Empty: this server cannot tell. */
+struct dsdn_view outcomes_changes(struct outcomes *o, uint64_t sequence, uint32_t bundle);
+
 #endif

@@ -11,6 +11,7 @@
     "preconfirmed:{sequence:integer bundles:integer}|null no_preconfirmations:string|null stale:string|null"
 #define OPEN      .without_token = true /* only for what Celestia shows to everybody */
 #define ROW_ENTRY "table:string key:string row:object|null proof:string?"
+#define CHANGES   "changes:[{table:string key:string row:object|null}]|null changes_truncated:boolean?"
 #define SELECTION                                                                                            \
     {"index", "query", NULL}, {"prefix", "query", NULL}, {"from", "query", NULL},                            \
     {                                                                                                        \
@@ -44,7 +45,7 @@ static const struct page ledger_pages[] = {
          "{" STAMP
          " catalogue:string rules:integer events:[object] atomic:object|null reference:object|null tables:[object] codes:[object]}"),
      .inputs = schema_inputs}, /* clients send their selection along, to find a server that can answer it */
-    {{GET("/row/{table}", ledger_serve_row),
+    {{GET("/row/{table}", ledger_serve_rows),
       .params = {{"table", DSDN_PARAM_TEXT}, {"key", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}}},
      "getLedgerRow",
      "The row with a key, or null; with proof=true also its proof",
@@ -101,15 +102,22 @@ static const struct page ledger_pages[] = {
      .inputs = nonce_inputs},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction",
-     "The position of a transaction, and its first rejected event",
+     "The position of a transaction, its first rejected event, and the rows that it changed",
      PAGE_JSON(
          "{" STAMP
          " state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string? "
-         "included_height:integer|null}")}};
+         "included_height:integer|null " CHANGES "}")},
+    {{GET("/reference/{author}/{hash}", ledger_serve_reference),
+      .params = {{"author", DSDN_PARAM_ID}, {"hash", DSDN_PARAM_ID}}},
+     "getReference",
+     "The position, the first rejected event and the changed rows of the transaction that has used a reference",
+     PAGE_JSON(
+         "{state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string? "
+         "digest:hex " CHANGES "}")}};
 
-static const struct page sequencer_pages[] = {
-    ROUTE_BUNDLES, ROUTE_STATUS,    ROUTE_HEALTH,  ROUTE_READY,   ROUTE_METRICS,
-    ROUTE_EVENTS,  ROUTE_REFERENCE, ROUTE_GENESIS, ROUTE_NETWORK, DASHBOARD_PAGES(serve_dashboard)};
+static const struct page sequencer_pages[] = {ROUTE_BUNDLES, ROUTE_STATUS,  ROUTE_HEALTH,
+                                              ROUTE_READY,   ROUTE_METRICS, ROUTE_EVENTS,
+                                              ROUTE_GENESIS, ROUTE_NETWORK, DASHBOARD_PAGES(serve_dashboard)};
 
 static const struct schema schemas[] = {SCHEMA_CHECKPOINT, {NULL, NULL}};
 
@@ -139,7 +147,7 @@ const struct dsdn_route *ledger_routes(struct ledger *l)
     memcpy(l->pages + own_cnt, sequencer_pages, sizeof sequencer_pages);
     for (size_t i = 0; i < cnt; i++) { /* what a web client needs is public, or signed */
         struct dsdn_route *route = &l->pages[i].route;
-        route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_reference;
+        route->any_origin = i < own_cnt || route->answer == serve_bundles;
         route->without_token |= route->answer == serve_health || route->answer == serve_ready;
         if (route->answer == serve_ready) route->answer = ledger_serve_ready;
     }

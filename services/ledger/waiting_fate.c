@@ -36,11 +36,7 @@ static struct finding by_reference(const struct outcomes_view *v, const struct w
     if (!is_final && (!is_same || use->sequence >= v->included))
         return (struct finding){.fate = FATE_ARRIVING};
     return (struct finding){.fate = is_final ? FATE_FINAL : FATE_INCLUDED,
-                            .row = {.sequence = use->sequence,
-                                    .bundle = use->bundle,
-                                    .rejected_cnt = use->rejected_cnt,
-                                    .event = use->first_rejected,
-                                    .outcome = use->outcome},
+                            .row = outcome_of_reference(use),
                             .is_repeated = true,
                             .has_other_events = !is_same};
 }

@@ -41,6 +41,15 @@ static void write_verdict(struct dsdn_text *t, const uint8_t id[32], const char 
     waiting_end_line(t);
 }
 
+/* The lines that are known at once are all in memory, so there the rows give way to the outcomes. */
+static void write_changes(struct waiting_request *s, struct dsdn_view changes)
+{
+    static const uint8_t all_left_out[] = {true};
+    const bool gives_way = changes.len > sizeof all_left_out && !waiting_has_room_for_changes(s);
+    ledger_write_changes(s->ledger, &s->lines,
+                         gives_way ? (struct dsdn_view){all_left_out, sizeof all_left_out} : changes);
+}
+
 bool waiting_write_answer(struct waiting_request *s, const struct waiter *w, const struct finding *found)
 {
     struct dsdn_text *t = &s->lines;
@@ -54,6 +63,7 @@ bool waiting_write_answer(struct waiting_request *s, const struct waiter *w, con
         begin_line(t, id, fate == FATE_FINAL ? "final" : "included");
         ledger_write_included(s->ledger, t, &found->row);
         if (found->is_repeated) waiting_write_flag(t, "repeated", true);
+        write_changes(s, outcomes_changes(s->ledger->outcomes, found->row.sequence, found->row.bundle));
         waiting_end_line(t);
     } else if (fate == FATE_NEVER_NONCE_USED) {
         write_verdict(t, id, "never", "NONCE_USED",
@@ -86,6 +96,7 @@ bool waiting_write_preconfirmation(struct waiting_request *s, struct waiter *w)
         waiting_write_flag(t, "repeated", true);
         dsdn_text_member_hex(t, "original", original.bytes, original.len);
     }
+    write_changes(s, dsdn_preconfirmer_changes(s->ledger->preconfirm.preconfirmer, p.entry.transaction));
     dsdn_text_key(t, "preconfirmation");
     dsdn_preconfirmation_write(t, &p);
     waiting_end_line(t);

@@ -89,6 +89,11 @@ static inline size_t early_cnt(const struct waiting_request *s)
     return s->early.len / sizeof(struct waiter);
 }
 
+static inline bool waiting_has_room_for_changes(const struct waiting_request *s)
+{
+    return s->lines.len < LINES_MAX / 8;
+}
+
 /* ---- waiting_fate.c ---- */
 
 /* Sets the members that describe the transaction. */

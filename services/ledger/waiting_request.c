@@ -55,6 +55,9 @@ static void judge(struct waiting_request *s, const struct dsdn_bundle *bundle, c
     if (!refusal) note_key(s, bundle->author);
     const struct finding found = waiting_find_fate(s->ledger, &v, &w);
     const enum fate fate = found.fate;
+    const bool has_run = fate == FATE_INCLUDED || fate == FATE_FINAL;
+    if (has_run && !waiting_has_room_for_changes(s) && add_waiter(s, &w, false))
+        return; /* a pass sends its rows */
     if (waiting_write_answer(s, &w, &found)) return;
     if (refusal && waiting_is_promised(s->ledger, &w)) refusal = nullptr;
     if (refusal && fate == FATE_DISPLACED)

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "sinks/publish/pool_ledger.h"
+#include "statemachine/engine/changed_rows.h"
 #include "statemachine/engine/choose.h"
 #include "statemachine/engine/meter.h"
 #include "statemachine/engine/pause.h"
@@ -35,6 +36,7 @@ void open_batch_free(struct open_batch *o)
     dsdn_buffer_free(&o->chosen);
     dsdn_buffer_free(&o->used_nonces);
     dsdn_buffer_free(&o->entries);
+    dsdn_buffer_free(&o->changes);
     dsdn_buffer_free(&o->bytes);
     free(o);
 }
@@ -156,12 +158,15 @@ int open_batch_tell_preconfirmer(struct dsdn_publisher *p, const struct open_bat
                                  struct dsdn_group_run run, struct dsdn_error *error)
 {
     struct open_batch *o = p->open;
-    const int rc = dsdn_buffer_reserve(&o->entries, group->cnt * sizeof *run.entries, error);
+    int rc = dsdn_buffer_reserve(&o->entries, group->cnt * sizeof *run.entries, error);
+    if (!rc) rc = dsdn_buffer_reserve(&o->changes, group->cnt * sizeof *run.changes, error);
     if (rc) return rc;
     struct dsdn_preconfirmation_entry *entries = (void *)o->entries.bytes;
+    struct dsdn_view *changes = (void *)o->changes.bytes;
     for (uint32_t i = 0; i < group->cnt; i++) {
         const struct dsdn_prepared_bundle *b = &p->prepared.bundles[group->from + i];
         if (!o->used_nonces.bytes[b->first_op]) continue;
+        changes[run.cnt] = dsdn_engine_changed_rows(p->ahead, b);
         struct dsdn_preconfirmation_entry *entry = &entries[run.cnt++];
         *entry = (struct dsdn_preconfirmation_entry){.bundle = group->place + i,
                                                      .outcome_cnt = b->op_cnt,
@@ -170,6 +175,7 @@ int open_batch_tell_preconfirmer(struct dsdn_publisher *p, const struct open_bat
     }
     run.header = group->header;
     run.entries = entries;
+    run.changes = changes;
     return run.cnt ? dsdn_preconfirmer_add(o->options.preconfirmer, &run, error) : DSDN_OK;
 }
 

@@ -24,7 +24,7 @@ struct open_batch {
     uint8_t keys[2][32]; /* the sequencer's and the standby's, after the publisher's newest batch */
     uint64_t keys_next;  /* they have not changed since this number of batches */
     uint64_t refused;    /* the last record of a batch that is passed over */
-    struct dsdn_buffer chosen, used_nonces, entries, bytes; /* scratch */
+    struct dsdn_buffer chosen, used_nonces, entries, changes, bytes; /* scratch */
 };
 
 /* ---- open_batch.c ---- */

@@ -8,11 +8,12 @@
 struct member {
     struct group *group;
     struct dsdn_preconfirmation_entry entry;
+    struct dsdn_view changes;
     uint32_t path_len;
     const uint8_t *path; /* in the group's `paths` */
 };
 
-/* One allocation, with the outcomes behind the members. */
+/* One allocation, with the outcomes and then the changes behind the members. */
 struct group {
     uint64_t record, origin_lag_max, ran_ms;
     struct dsdn_header header;
@@ -149,9 +150,11 @@ static void count_as_open(struct dsdn_preconfirmer *pc, struct group *g)
 
 static struct group *new_group(const struct dsdn_group_run *run)
 {
-    size_t outcome_cnt = 0;
+    size_t outcome_cnt = 0, changes_len = 0;
     for (uint32_t i = 0; i < run->cnt; i++) outcome_cnt += run->entries[i].outcome_cnt;
-    struct group *g = malloc(sizeof *g + run->cnt * sizeof *g->members + outcome_cnt * sizeof(uint32_t));
+    for (uint32_t i = 0; run->changes && i < run->cnt; i++) changes_len += run->changes[i].len;
+    struct group *g =
+        malloc(sizeof *g + run->cnt * sizeof *g->members + outcome_cnt * sizeof(uint32_t) + changes_len);
     if (!g) return NULL;
     *g = (struct group){.record = run->record,
                         .origin_lag_max = run->origin_lag_max,
@@ -165,6 +168,13 @@ static struct group *new_group(const struct dsdn_group_run *run)
         g->members[i].entry.outcomes =
             memcpy(outcomes, entry->outcomes, entry->outcome_cnt * sizeof *outcomes);
         outcomes += entry->outcome_cnt;
+    }
+    uint8_t *room = (uint8_t *)outcomes;
+    for (uint32_t i = 0; run->changes && i < run->cnt; i++) {
+        const struct dsdn_view changes = run->changes[i];
+        if (!changes.len) continue;
+        g->members[i].changes = (struct dsdn_view){memcpy(room, changes.bytes, changes.len), changes.len};
+        room += changes.len;
     }
     return g;
 }
@@ -262,6 +272,12 @@ bool dsdn_preconfirmer_find(const struct dsdn_preconfirmer *pc, const uint8_t id
     memcpy(out->path, m->path, 32 * (size_t)m->path_len);
     memcpy(out->signature, m->group->signature, sizeof out->signature);
     return true;
+}
+
+struct dsdn_view dsdn_preconfirmer_changes(const struct dsdn_preconfirmer *pc, const uint8_t id[32])
+{
+    const struct member *m = find(pc, id);
+    return m ? m->changes : (struct dsdn_view){};
 }
 
 struct dsdn_preconfirmer_stats dsdn_preconfirmer_stats(const struct dsdn_preconfirmer *pc)

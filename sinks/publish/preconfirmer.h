@@ -30,7 +30,8 @@ struct dsdn_group_run {
     uint64_t ran_ms; /* Unix time */
     bool is_resumed; /* an earlier process may have released it */
     const struct dsdn_preconfirmation_entry *entries;
-    uint32_t cnt; /* at least 1 */
+    const struct dsdn_view *changes; /* for each entry (statemachine/engine/changed_rows.h); may be NULL */
+    uint32_t cnt;                    /* at least 1 */
 };
 
 /* Groups come in the order of their records.  It copies all of this. */
@@ -49,6 +50,9 @@ bool dsdn_preconfirmer_holds(const struct dsdn_preconfirmer *pc, const uint8_t i
 /* False: it is in no released group.  `out` may be NULL, and is valid until the next change. */
 bool dsdn_preconfirmer_find(const struct dsdn_preconfirmer *pc, const uint8_t id[32],
                             struct dsdn_preconfirmation *out);
+
+/* The rows that the transaction has changed, which no signature covers.  Empty: they are not known. */
+struct dsdn_view dsdn_preconfirmer_changes(const struct dsdn_preconfirmer *pc, const uint8_t id[32]);
 
 /* The follower has applied this batch.  `is_own`: the publisher has signed it, so applying it as a whole must
  * have given every transaction the place and the outcomes that it had in the open batch.  This

@@ -81,6 +81,7 @@ void dsdn_engine_free(struct dsdn_engine *e)
     free(e->paused);
     free(e->movements.list);
     dsdn_buffer_free(&e->nonce_uses);
+    dsdn_changed_rows_free(&e->changed_rows);
     free(e);
 }
 
@@ -383,6 +384,7 @@ static void run_step(struct run *r, const struct dsdn_prepared_bundle *b, uint32
     DSDN_RULE_BEGINS(.step = DSDN_STEP_EVENT, .context = &r->context, .batch = r->p, .bundle = b, .op = op);
     run_ops(r, b, op, op + 1, fixed);
     dsdn_guard_end(&r->context, r->p->outcomes[op]);
+    if (r->e->changed_rows.is_on) dsdn_changed_rows_note(r->e);
     if (op + 1 == b->first_op + b->op_cnt) conclude_reference(r, b); /* so that an observer sees it with its own transaction */
     if (r->e->observer || (s->undo && dsdn_guard_of(s)->undoes)) dsdn_state_settle(s);
     if (r->e->observer) r->e->observer(r->e->observer_self, s, &(struct dsdn_step){DSDN_STEP_EVENT, op, NULL, r->p->outcomes[op]});
@@ -419,6 +421,7 @@ static void run_atomic(struct run *r, const struct dsdn_prepared_bundle *b)
     const uint32_t end = b->first_op + b->op_cnt, rejected = try_events(r, b);
     if (rejected == end && !r->e->observer) {
         dsdn_guard_end(&r->context, DSDN_OUTCOME_OK);
+        if (r->e->changed_rows.is_on) dsdn_changed_rows_note(r->e);
         return;
     }
     dsdn_guard_roll_back(&r->context);
@@ -471,6 +474,7 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     if (r->stepwise) run_stepwise(r, b, fixed);
     else run_ops(r, b, b->first_op, b->first_op + b->op_cnt, fixed);
     conclude_reference(r, b);
+    if (r->e->changed_rows.is_on) dsdn_changed_rows_conclude(r->e, b);
     r->bundle_cnt++;
     if (pays) r->fees->account(c, &b->bundle, ops, r->p->outcomes + b->first_op, exempt);
     dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
@@ -612,6 +616,7 @@ static int begin_batch(struct run *r, uint32_t *next, struct dsdn_error *error)
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
     e->nonce_uses.len = 0;
+    dsdn_changed_rows_begin(e, p);
     if (s->movements)
         e->movements = (struct dsdn_movements){.list = e->movements.list, .cap = e->movements.cap, .blame = e->movements.blame};
     read_ahead(e, p);
@@ -736,6 +741,7 @@ int dsdn_engine_continue(struct dsdn_engine *e, struct dsdn_prepared *part, stru
     if (!rc && e->state.undo) rc = dsdn_meter_reset(&e->state, part, error);
     if (rc) return rc;
     e->nonce_uses.len = 0;
+    dsdn_changed_rows_begin(e, part);
     r->p = part;
     r->transcript = e->transcript + transcript_len;
     r->stepwise = runs_stepwise(e);

@@ -3,6 +3,7 @@
 #define DSDN_STATEMACHINE_ENGINE_INTERNAL_H
 
 #include "statemachine/engine.h"
+#include "statemachine/engine/changed_rows.h"
 #include "statemachine/engine/excerpt.h"
 #include "statemachine/engine/pause.h"
 #include "statemachine/engine/print.h"
@@ -55,6 +56,7 @@ struct dsdn_engine {
     const struct dsdn_bundle_place *places; /* NULL unless the batch is abridged */
     struct dsdn_movements movements;        /* empty unless the state points here */
     struct dsdn_buffer nonce_uses;          /* of struct dsdn_nonce_use; kept with options.changes */
+    struct dsdn_changed_rows changed_rows;  /* likewise */
 };
 
 void dsdn_movements_attribute(struct dsdn_movements *m, enum dsdn_cause cause, uint32_t number);

@@ -81,7 +81,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
         list(APPEND bad "${source}: includes ${path}, which is private to its service")
       elseif(target_room STREQUAL "adapters/celestia" AND NOT source MATCHES "${celestia}")
         list(APPEND bad "${source}: includes ${path}: use the DA interface, adapters/da.h")
-      elseif(path MATCHES "^(log/text/[a-z0-9_]+|log/store/(remove_tree|suspend)|log/archive/in_place|log/codec/(batch_form|filter_warning)|log/timing/block_time|log/fork_choice/candidate_header|statemachine/follow/(owned_height|publishers|second_copy)|statemachine/engine/(books|choose|excerpt|hooks|meter|migrated|nonces|pause|print|reducer_check|rule_watch)|statemachine/state/(sparse|fork_join|tree_fill|reshape|undo_log)).h$") # shared, but not installed
+      elseif(path MATCHES "^(log/text/[a-z0-9_]+|log/store/(remove_tree|suspend)|log/archive/in_place|log/codec/(batch_form|filter_warning)|log/timing/block_time|log/fork_choice/candidate_header|statemachine/follow/(owned_height|publishers|second_copy)|statemachine/engine/(books|changed_rows|choose|excerpt|hooks|meter|migrated|nonces|pause|print|reducer_check|rule_watch)|statemachine/state/(sparse|fork_join|tree_fill|reshape|undo_log)).h$") # shared, but not installed
       elseif(target_room STREQUAL "log/lists") # installed
       elseif(folder STREQUAL "verifier" AND target_room MATCHES "^(log/hash|statemachine/state)$") # it replaces parts of them
       elseif(target IN_LIST private_rooms AND NOT target_room STREQUAL target AND NOT target_room STREQUAL room)

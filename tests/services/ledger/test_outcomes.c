@@ -5,6 +5,7 @@
 #include "services/ledger/outcome_file.h"
 #include "services/ledger/outcomes.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/engine/changed_rows.h"
 
 #include <fcntl.h>
 
@@ -32,7 +33,11 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 
 static void open_outcomes(void)
 {
-    const struct outcomes_options options = {fol.f, &dsdn_catalogue, &lines, data.text, fol.dir.text, 0};
+    const struct outcomes_options options = {.follow = fol.f,
+                                             .catalogue = &dsdn_catalogue,
+                                             .lines = &lines,
+                                             .data = data.text,
+                                             .log_dir = fol.dir.text};
     need(outcomes_open(&options, &outcomes, &error));
 }
 
@@ -437,6 +442,61 @@ static void a_damaged_file_is_rebuilt(void **state)
     assert_int_equal(fate_of(paid), FATE_FINAL);
 }
 
+/* ---- changed rows ---- */
+
+static struct dsdn_view changes_at(uint64_t sequence, uint32_t bundle)
+{
+    static uint8_t bytes[DSDN_CHANGES_LEN_MAX];
+    memset(bytes, (int)(sequence + bundle), sizeof bytes);
+    return (struct dsdn_view){bytes, bundle == 1 ? sizeof bytes : 1 + sequence};
+}
+
+static bool has_changes(const struct outcome_changes *c, uint64_t sequence, uint32_t bundle)
+{
+    const struct dsdn_view found = outcome_changes_find(c, sequence, bundle),
+                           added = changes_at(sequence, bundle);
+    if (!found.len) return false;
+    assert_int_equal(found.len, added.len);
+    assert_memory_equal(found.bytes, added.bytes, added.len);
+    return true;
+}
+
+static void changed_rows_keep_their_places_in_memory_and_in_the_file(void **state)
+{
+    (void)state;
+    enum { BATCHES = 700, SAVED = 600 }; /* more than one transaction of LMDB has */
+    struct outcome_changes recent = {}, saved = {};
+    struct outcome_coverage coverage;
+    struct outcome_file *file;
+    struct dsdn_buffer found = {};
+    const struct path dir = scratch_make();
+    for (uint64_t sequence = 0; sequence < BATCHES; sequence++)
+        for (uint32_t bundle = 1; bundle < 300; bundle += 256)
+            need(outcome_changes_add(&recent, sequence, bundle, changes_at(sequence, bundle), &error));
+    need(outcome_changes_copy(&recent, SAVED, &saved, &error));
+    outcome_changes_keep(&recent, SAVED, BATCHES - 1);
+    need(outcome_file_open(dir.text, (uint8_t[32]){}, &file, &coverage, &error));
+    need(outcome_file_put_changes(file, &saved, &error));
+    outcome_file_close(file);
+    need(outcome_file_open(dir.text, (uint8_t[32]){}, &file, &coverage, &error));
+    for (uint64_t sequence = 0; sequence < BATCHES; sequence++)
+        for (uint32_t bundle = 1; bundle < 300; bundle += 128) {
+            const struct dsdn_view added = changes_at(sequence, bundle);
+            const bool was_added = bundle % 256 == 1, is_saved = was_added && sequence < SAVED;
+            assert_int_equal(outcome_file_get_changes(file, sequence, bundle, &found, NULL),
+                             is_saved ? DSDN_OK : DSDN_E_NOT_FOUND);
+            assert_true(!is_saved ||
+                        (found.len == added.len && memcmp(found.bytes, added.bytes, added.len) == 0));
+            assert_int_equal(has_changes(&recent, sequence, bundle),
+                             was_added && !is_saved && sequence < BATCHES - 1);
+        }
+    outcome_file_close(file);
+    outcome_changes_free(&recent);
+    outcome_changes_free(&saved);
+    dsdn_buffer_free(&found);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -452,6 +512,7 @@ int main(void)
         cmocka_unit_test_teardown(a_log_that_begins_later_knows_only_later_nonces, finish),
         cmocka_unit_test(a_damaged_key_is_not_taken_for_an_absent_one),
         cmocka_unit_test_teardown(a_damaged_file_is_rebuilt, finish),
+        cmocka_unit_test(changed_rows_keep_their_places_in_memory_and_in_the_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
