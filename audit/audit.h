@@ -25,6 +25,7 @@ int audit_inspect(const struct audit_options *options, struct dsdn_error *error)
 int audit_query(const struct audit_options *options, struct dsdn_error *error);
 int audit_why(const struct audit_options *options, struct dsdn_error *error);
 int audit_statement(const struct audit_options *options, struct dsdn_error *error); /* `key` is --account */
+int audit_answer(const struct audit_options *options, struct dsdn_error *error);
 int audit_prove(const struct audit_options *options, struct dsdn_error *error);
 
 int audit_diff(const struct audit_options *options, struct dsdn_error *error);

@@ -10,6 +10,8 @@
 #include "statemachine/engine.h"
 #include "views/selection.h"
 
+#define ROW_ANSWER_TAG "dsdn/answer/1" /* of the hash that is signed */
+
 /* ---- one row ---- */
 
 uint32_t row_find(const struct dsdn_state *s, uint32_t table, const uint8_t *key);

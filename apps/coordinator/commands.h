@@ -18,6 +18,7 @@ struct settings {
     uint8_t ns[DSDN_NAMESPACE_LEN];
     uint8_t standby[32];
     uint8_t priority_keys[PRIORITY_KEYS_MAX * 32];
+    struct cli_list trusted_approvers;
     bool once;
     const char *output;
     /* serve */

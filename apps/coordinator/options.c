@@ -301,6 +301,15 @@ static const struct cli_option options[] = {
      "give preconfirmations although the ledger has no standby; they lapse if this host is lost\n"
      "They do survive a crash. The option has no effect while the log names a standby, and a ledger with a "
      "quorum refuses it.", NULL},
+    {"read-only", 0, CLI_FLAG, NULL, AT(run.read_only), 0, 0, RUN, NULL, NULL,
+     "follow a ledger as an auditor, and sign each answer of /row and /rows with --key\n"
+     "It makes no batch, so a Celestia token for reading is enough. The key must be neither the sequencer's nor "
+     "the standby's.", NULL},
+    {"rules", 0, CLI_TEXT, "FILE", AT(run.rules), 0, 0, RUN, NULL, "FILE",
+     "with --read-only, the changes of the ledger's rules that you accept, with one SHA-256 on each line\n"
+     "The file is read again when it changes. After any other change, the server signs nothing.", NULL},
+    {"trust-approver", 0, CLI_LIST, "PUBLIC_KEY[,...]", AT(trusted_approvers), 0, 0, RUN, NULL, NULL,
+     "with --read-only, also accept the changes that these approvers have consented to", NULL},
     {"take-over-after", 0, CLI_NUMBER, "SECONDS", AT(run.take_over_after_s), 1, 86400, RUN | SERVE, NULL, NULL,
      "as a ledger's standby, replace its sequencer when that has been silent for so long (never)\n"
      "It also replaces one that cannot post, and needs --standby-listen.", NULL},
@@ -642,6 +651,7 @@ static const char *missing(const struct settings *s, uint64_t command)
                  {SAMPLE, s->sample.events, "--events"},
                  {INIT | SAMPLE | CEREMONY, s->output, "-o"},
                  {INIT | publishes, o->ns, "a namespace in --da (celestia:URL?namespace=HEX)"},
+                 {RUN, !o->read_only || o->listen, "--listen, with --read-only,"},
                  {RUN | SERVE, !s->once || o->bundles, "--bundles, with --once,"}};
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
         if (needs[i].commands & command && !needs[i].said) return needs[i].name;
@@ -656,6 +666,8 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     (void)arguments;
     if (name) return dsdn_fail(error, DSDN_E_USAGE, "%s is needed; see dsdn-coordinator --help", name);
     if (o->adopt_approvers) o->approvers = approvers_of(self);
+    o->trusted_approvers = ((struct settings *)self)->trusted_approvers.items;
+    o->trusted_approver_cnt = ((struct settings *)self)->trusted_approvers.cnt;
     int rc = command->bit == SERVE ? check_serve(self, error) : DSDN_OK;
     if (!rc) rc = cli_load_catalogues(1, error);
     if (!rc) rc = dsdn_typed_keep(&o->host.genesis, DSDN_GENESIS_MAX, error);
@@ -671,6 +683,11 @@ static const struct cli_scope scopes[] = {
     {SERVE, "--host --port", NULL, "--listen"},
     {SERVE, "--da-auth-token", NULL, "--token-file"},
     {RUN, "--drill --quorum-threshold", "--fallback", NULL},
+    {RUN, "--rules --trust-approver", "--read-only", NULL},
+    {RUN, "--standby --standby-address --standby-listen --take-over --take-over-after --preconfirm-alone", NULL, "--read-only"},
+    {RUN, "--upgrade --adopt-references --adopt-approvers --trusted-state", NULL, "--read-only"},
+    {RUN, "--bundles --once --priority-key --daily-cost --author-rate", NULL, "--read-only"},
+    {RUN, "--batch-events --batch-bytes --batch-fuel --delay --idle --gas-price --max-gas-price --repost-fee", NULL, "--read-only"},
     {RUN | SERVE, "--faucet-limit --faucet-cooldown", "--faucet-key", NULL},
     {INIT, "--quorum-threshold", "--validator", NULL},
     {SAMPLE, "--da --token-file", "--shape", NULL},

@@ -17,7 +17,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         {COMMAND_DIFF, audit_diff}, {COMMAND_RECORD, audit_record}, {COMMAND_DOCTOR, audit_doctor},
         {COMMAND_BISECT, audit_bisect}, {COMMAND_WHATIF, audit_whatif}, {COMMAND_OUTAGE, audit_outage},
         {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
-        {COMMAND_STATEMENT, audit_statement},
+        {COMMAND_STATEMENT, audit_statement}, {COMMAND_ANSWER, audit_answer},
     };
     const struct options *options = self;
     (void)arguments;
@@ -193,6 +193,11 @@ const struct cli_command replay_commands[] = {
      "prove --check FILE --root HEX",
      "Creates or checks a proof that a row is, or is not, in the state with a given root.  K is the key\n"
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",
+     .run = command_audit},
+    {"answer", COMMAND_ANSWER, 2, 2, "answer EVIDENCE SOURCE [options]",
+     "Checks an answer that a ledger's read-only server has signed: audits the log up to the answer's block,\n"
+     "and asks the same question.  Exits with 0 if the answer was true, with 3 if it was false, with 4 if the\n"
+     "file has no valid signature, and with 6 if the source cannot tell.",
      .run = command_audit},
     {"fixture", COMMAND_FIXTURE, 1, CLI_ARGUMENTS_MAX,
      "fixture check DIR... [--newest] [--junit FILE]\nfixture record DIR...\nfixture bless DIR... [--review]\nfixture coverage DIR... [--newest]\n"

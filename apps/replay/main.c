@@ -234,6 +234,7 @@ static const struct cli_summary overview[] = {
     {"cosign", "Verify a log and sign its state root"},
     {"shard", "Divide a verification into independent tasks"},
     {"prove", "Create or check a proof of one row"},
+    {"answer", "Check an answer that a ledger's auditor has signed"},
     {"audit", "Check a validator's audit log"},
     {"outage", "Verify the proof that a Celestia outage is over"},
     {"doctor", "Check whether a Celestia node can serve a log"},

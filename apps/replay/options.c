@@ -20,9 +20,9 @@
 #define WRITING                                                                                              \
     (COMMAND_GENERATE | COMMAND_IMPORT | COMMAND_EXPORT | COMMAND_CHECKPOINT | COMMAND_PROVE |               \
      COMMAND_REPORT | COMMAND_CAPSULE | COMMAND_STATEMENT | LISTING)
-#define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | COMMAND_AUDIT | WRITING)
+#define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | COMMAND_AUDIT | COMMAND_ANSWER | WRITING)
 #define JUDGING (COMMAND_REPLAY | COMMAND_REPORT | COMMAND_CAPSULE | COMMAND_COSIGN | COMMAND_SHARD | COMMAND_STATEMENT | COMMAND_EXPORT | COMMAND_SERVE)
-#define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN)
+#define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN | COMMAND_ANSWER)
 
 #define AT(field) offsetof(struct options, field)
 static bool read_variable(void *options, const char *text)
@@ -224,7 +224,7 @@ const struct cli_option replay_options[] = {
      "docs/guide/investigate.md#check-a-preconfirmation.", NULL},
     {"allow-rejected", 0, CLI_FLAG, NULL, AT(audit.allow_rejected), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "with --preconfirmation: count a promised rejection as kept, to check the sequencer and not a payment", NULL},
-    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE, NULL, NULL,
+    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_ANSWER | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE, NULL, NULL,
      "number of threads (default: one per processor)\n"
      "With `fixture`, it is the number of stories that are played at once. Results do not depend on it.", NULL},
     {"max-errors", 0, CLI_NUMBER, "N", AT(audit.max_errors), 1, 1000000, COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY, NULL,
@@ -248,7 +248,7 @@ const struct cli_option replay_options[] = {
      "write findings, roots and fingerprints to FILE as NDJSON, as they are found\n"
      "A resumed run appends to the file. So does --follow without --force, and it may then repeat lines. "
      "The file may be rotated while the program runs.", NULL},
-    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | (LAYERED & ~(uint64_t)(COMMAND_RECORD | LISTING)), NULL, "DIR",
+    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | (LAYERED & ~(uint64_t)(COMMAND_RECORD | COMMAND_ANSWER | LISTING)), NULL, "DIR",
      "directory for the progress of an interrupted run and the log read from Celestia\n"
      "For a ticket, a Celestia source or a folder of days, DIR stores the log, the evidence of misconduct "
      "and the audited state. The next run continues from them, and gives the same verdict as a fresh run. "
@@ -267,7 +267,7 @@ const struct cli_option replay_options[] = {
     {"no-cache", 0, CLI_FLAG, NULL, AT(audit.no_cache), 0, 0, LISTING | COMMAND_PROVE | COMMAND_CHECKPOINT, "DSDN_NO_CACHE", NULL,
      "replay the log; neither read nor write an index", NULL},
     {"state-dir", 0, CLI_TEXT, "DIR", AT(state_dir), 0, 0,
-     READING | COMMAND_COSIGN | COMMAND_SHARD, NULL, "DIR",
+     READING | COMMAND_ANSWER | COMMAND_COSIGN | COMMAND_SHARD, NULL, "DIR",
      "keep the state in scratch files in DIR, so that it can exceed the memory; saves no progress\n"
      "The files have no names, and vanish when the program ends; to save progress, use --state. If that "
      "disk is full, the status is 2. Of the `shard` commands, `run` and `merge` take it.", NULL},

@@ -98,6 +98,11 @@ groups:
         expr: dsdn_unready{reason="READING_KEY"} == 1
         labels: {severity: page}
         annotations: {summary: "the reading key of {{ $labels.instance }} has run out", runbook: "guide/private-ledger.md#renew-the-hosts-key"}
+      - alert: DsdnSignsNoAnswers
+        expr: dsdn_unready{reason=~"UNACKNOWLEDGED|BREACH|FALSE_ROOT|NOT_FINAL|LATER_MODULE|NO_BATCH"} == 1
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} signs no answers: {{ $labels.reason }}", runbook: "reference/signed-answers.md#when-it-signs"}
       - alert: DsdnPreconfirmationsPaused
         expr: max by (instance) (dsdn_ledger_preconfirmations_paused{reason!="NOT_SEQUENCER"}) == 1
         for: 5m

@@ -421,7 +421,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         f->why.code = 0;
         join_reset(&f->join);
         rc = dsdn_follow_height(f->follow, &height, error);
-        if (!rc && f->options.any_catalogue) rc = declared_root_check(f->follow, error);
+        if (!rc && f->options.any_catalogue && !f->options.compares_roots) rc = declared_root_check(f->follow, error);
         if (!rc && (waiting || f->reading)) height_cache_put(f->cache, &height);
         if (!rc && f->options.height) f->options.height(f->options.self, &height);
         if (!rc) rc = tell_events(f, error);

@@ -79,6 +79,7 @@ void ledger_close(struct ledger *l)
     free(l->nonces);
     ledger_preconfirm_close(&l->preconfirm);
     ledger_alerts_close(&l->alerts);
+    ledger_vouching_close(&l->vouching);
     ledger_history_close(&l->history);
 }
 
@@ -185,6 +186,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
 {
     struct ledger *l = self;
     if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
+    if (ledger_vouching_applied(l, batch, &l->failure)) return;
     if (outcomes_add(l->outcomes, e, batch, &l->failure)) return;
     ledger_preconfirm_applied(l, batch);
     if (l->seq.pool) dsdn_pool_set_catalogue(l->seq.pool, dsdn_engine_rules(e));
@@ -220,7 +222,7 @@ int ledger_begin_tick(void *self, struct dsdn_error *error)
 int ledger_prepare_batches(void *self, struct dsdn_error *error)
 {
     struct ledger *l = self;
-    int rc = ledger_keys_turn(l, error);
+    int rc = l->seq.options->read_only ? ledger_vouching_turn(l, error) : ledger_keys_turn(l, error);
     if (!rc) rc = ledger_takeover_turn(l, error);
     if (!rc) rc = ledger_approvers_turn(l, error);
     if (!rc) ledger_upgrade_turn(l);

@@ -22,6 +22,7 @@
 #include "services/ledger/ledger_standby.h"
 #include "services/ledger/ledger_takeover.h"
 #include "services/ledger/ledger_upgrade.h"
+#include "services/ledger/ledger_vouching.h"
 #include "services/ledger/ledger_waiting.h"
 #include "services/ledger/outcomes.h"
 #include "views/row_answer.h"
@@ -49,6 +50,7 @@ struct ledger {
     struct ledger_preconfirm preconfirm;
     struct ledger_meanwhile meanwhile;
     struct ledger_changes changes;
+    struct ledger_vouching vouching;
     struct row_orders orders;                /* those that were asked for ... */
     uint64_t orders_next, orders_rollbacks;  /* ... since the log got here */
     struct ledger_inclusion {

@@ -136,7 +136,7 @@ static void tell_follower(const struct ledger *l)
         dsdn_line(
             l->seq.lines, DSDN_WARN, "sequencer",
             "this key is neither the sequencer's nor the standby's, so it only reads the log. To make it the "
-            "standby, restart the sequencer with --standby %s",
+            "standby, restart the sequencer with --standby %s; to serve signed answers, use --read-only",
             key);
 }
 

@@ -186,6 +186,7 @@ int ledger_pool_open(struct ledger *l, struct dsdn_error *error)
     if (!rc) rc = load(p, error);
     if (rc) return rc;
     allow_the_rest(l);
+    if (l->seq.options->read_only) return DSDN_OK; /* it publishes nothing */
     if (is_limited)
         dsdn_line(l->seq.lines, DSDN_INFO, "pool",
                   "keys without --priority-key may cost %.10g TIA a day together (--daily-cost)",

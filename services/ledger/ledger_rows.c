@@ -62,16 +62,24 @@ void ledger_serve_rows(void *self, struct dsdn_request *r)
 {
     struct ledger *l = self;
     const struct dsdn_http_head *head = dsdn_request_head(r);
+    const bool signs = l->seq.options->read_only;
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_text t;
+    if (!head) {
+        dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
+        return;
+    }
+    if (signs && !ledger_vouching_admit(l, r, head->target)) return;
     ledger_begin_answer(&t);
     ledger_write_stamp_of(l, l->reads_from, &t);
-    const int rc =
-        head ? write_answer(l, head->target, &t, &why) : dsdn_fail(&why, DSDN_E_NO_MEMORY, "out of memory");
-    if (rc) {
+    if (signs) ledger_vouching_write_claim(l, head->target, &t);
+    if (write_answer(l, head->target, &t, &why)) {
         dsdn_text_free(&t);
         ledger_answer_failure(l, r, &why);
-    } else {
-        ledger_end_answer(r, &t);
+        return;
     }
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    if (signs && !t.failed) ledger_vouching_sign(l, r, &t);
+    dsdn_answer_text(r, 200, "application/json", &t);
 }

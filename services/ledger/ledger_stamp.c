@@ -97,7 +97,9 @@ void ledger_serve_stamped(void *self, struct dsdn_request *r)
     struct ledger *l = self;
     const struct page *page = &l->pages[r->route - l->routes];
     const bool reads_preconfirmed = ledger_reads_preconfirmed(l, r);
+    const bool is_signed = l->seq.options->read_only && page->route.answer == ledger_serve_rows;
     struct dsdn_text t;
+    if (is_signed && ledger_vouching_waits(l, r)) return;
     if (reads_preconfirmed ? ledger_waits_for_release(self, r)
                            : asks_for_proof(r) && ledger_waits_for_root(self, r))
         return;
@@ -110,7 +112,8 @@ void ledger_serve_stamped(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
     } else {
         dsdn_answer_header(r, STAMP_HEADER, t.bytes);
-        dsdn_answer_header(r, "Access-Control-Expose-Headers", STAMP_HEADER);
+        dsdn_answer_header(r, "Access-Control-Expose-Headers",
+                           is_signed ? STAMP_HEADER ", " ANSWER_HEADER : STAMP_HEADER);
         dsdn_answer_header(r, "Cache-Control", "no-store");
         if (ledger_check_names(page, r)) page->route.answer(self, r);
     }

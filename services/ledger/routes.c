@@ -10,6 +10,7 @@
     "genesis:hex cursor:string next:integer final:integer height:integer now_ms:integer api:integer "        \
     "preconfirmed:{sequence:integer bundles:integer}|null no_preconfirmations:string|null stale:string|null"
 #define OPEN      .without_token = true /* only for what Celestia shows to everybody */
+#define CLAIM     " question:string? time_ms:integer? as_of_ms:integer?" /* of a read-only server */
 #define ROW_ENTRY "table:string key:string row:object|null proof:string?"
 #define CHANGES   "changes:[{table:string key:string row:object|null}]|null changes_truncated:boolean?"
 #define SELECTION                                                                                            \
@@ -49,7 +50,7 @@ static const struct page ledger_pages[] = {
       .params = {{"table", DSDN_PARAM_TEXT}, {"key", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}}},
      "getLedgerRow",
      "The row with a key, or null; with proof=true also its proof",
-     PAGE_JSON("{" STAMP " root:hex? " ROW_ENTRY "}"),
+     PAGE_JSON("{" STAMP CLAIM " root:hex? " ROW_ENTRY "}"),
      .inputs = row_inputs},
     {{GET("/rows/{table}", ledger_serve_rows), .params = {{"table", DSDN_PARAM_TEXT},
                                                           {"after", DSDN_PARAM_TEXT},
@@ -57,7 +58,7 @@ static const struct page ledger_pages[] = {
                                                           {"limit", DSDN_PARAM_U64}}},
      "getLedgerRows",
      "A page of a table, in the order of its keys or of an index",
-     PAGE_JSON("{" STAMP " root:hex? rows:[{" ROW_ENTRY "}] more:boolean after:string?}"),
+     PAGE_JSON("{" STAMP CLAIM " root:hex? rows:[{" ROW_ENTRY "}] more:boolean after:string?}"),
      .inputs = rows_inputs},
     {{GET("/changes", ledger_serve_changes), .params = {{"cursor", DSDN_PARAM_TEXT},
                                                         {"final", DSDN_PARAM_TEXT},

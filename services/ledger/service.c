@@ -36,11 +36,13 @@ static int on_open(void *self, struct dsdn_error *error)
     int rc = sequencer_load_key(&l->seq, error);
     if (!rc) rc = sequencer_load_genesis(&l->seq, error);
     if (!rc) rc = ledger_doors_open(l, error);
+    if (!rc) rc = ledger_vouching_open(l, error);
     if (!rc) rc = ledger_open(l, error);
     if (!rc) rc = ledger_changes_open(l, error);
     if (!rc) rc = joining_routes_open(&l->seq, error);
     if (!rc) rc = sequencer_open_log(&l->seq, nullptr, error);
     if (!rc) rc = ledger_reading_key_open(l, error);
+    if (!rc) rc = ledger_vouching_attach(l, error);
     if (!rc) rc = ledger_attach(l, error);
     if (!rc) rc = open_publishing(l, error);
     if (!rc) rc = ledger_standby_open(l, error);
@@ -93,7 +95,8 @@ static void on_health(void *self, struct health *health, bool reading)
 {
     struct ledger *l = self;
     l->unread = reading ? nullptr : health->code;
-    sequencer_health(&l->seq, health, reading);
+    if (reading && l->seq.options->read_only) ledger_vouching_health(l, health);
+    sequencer_health(&l->seq, health, reading && !l->seq.options->read_only);
     ledger_reading_key_health(l, health);
 }
 
@@ -210,8 +213,9 @@ int ledger_run(const struct coordinator_options *options, struct dsdn_error *err
 {
     struct ledger *l = calloc(1, sizeof *l);
     if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    const int rc =
-        sequencer_run(&l->seq, (struct sequencer_owner){&service, &hooks, sizeof *l}, options, error);
+    struct service own = service;
+    if (options->read_only) own.ready_help = "1 if the server signs its answers now";
+    const int rc = sequencer_run(&l->seq, (struct sequencer_owner){&own, &hooks, sizeof *l}, options, error);
     free(l);
     return rc;
 }

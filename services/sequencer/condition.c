@@ -14,7 +14,7 @@ enum {
 
 static bool posts_to_celestia(const struct sequencer *seq)
 {
-    return seq->host.follower.options.url && !dsdn_avail_genesis(&seq->genesis);
+    return seq->host.follower.options.url && !seq->options->read_only && !dsdn_avail_genesis(&seq->genesis);
 }
 
 static void watch_account(struct sequencer *seq, uint64_t now_ms)
@@ -67,7 +67,8 @@ void condition_limit(struct sequencer *seq, const char *code)
 static void note_faults(struct sequencer *seq, struct abilities *a)
 {
     condition_limit(seq, seq->host.has_state ? seq->host.health.code : "CATCHING_UP");
-    if (seq->host.has_state && (sequencer_is_refused(seq) || sequencer_lacks_node(seq)))
+    if (seq->host.has_state && !seq->options->read_only &&
+        (sequencer_is_refused(seq) || sequencer_lacks_node(seq)))
         a->can[DSDN_POSTS] = DSDN_ABSENT;
 }
 
@@ -75,7 +76,7 @@ static void look_at_self(struct sequencer *seq, uint64_t now_ms)
 {
     struct abilities *a = &seq->condition.own;
     uint64_t missing_before = a->heights - a->heights_held;
-    *a = abilities_of_roles(true, seq->options->validator != NULL);
+    *a = abilities_of_roles(!seq->options->read_only, seq->options->validator != NULL);
     note_account(seq, now_ms, a);
     note_history(seq, a);
     bool fills_history = a->heights - a->heights_held + UNSTORED_MAX < missing_before;

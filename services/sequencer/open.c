@@ -184,6 +184,7 @@ int sequencer_open_log(struct sequencer *seq, struct coordinators *others, struc
     options.keeps_proofs = seq->catalogue->loaded; /* a ledger has no peers that keep them */
     /* A single sequencer may have the only copy of the log, so its operator decides. */
     if (!seq->options->seat) options.replaced = NULL;
+    options.compares_roots = seq->options->read_only;
     options.subscribe = seq->options->subscribe;
     options.timeout_ms = seq->options->timeout_ms;
     int rc = follower_open(f, &options, error);

@@ -27,6 +27,7 @@ int options_check_for_network(const struct coordinator_options *o, struct dsdn_e
             "--standby and --take-over are for a ledger; a storage network has `dsdn-coordinator rotate-key`");
     if (o->api_token_file) return dsdn_fail(error, DSDN_E_USAGE, "--api-token-file is for a ledger");
     if (o->adopt_approvers) return dsdn_fail(error, DSDN_E_USAGE, "--adopt-approvers is for a ledger");
+    if (o->read_only) return dsdn_fail(error, DSDN_E_USAGE, "--read-only is for a ledger");
     if (o->adopt_references)
         return dsdn_fail(
             error, DSDN_E_USAGE,
