@@ -1,5 +1,6 @@
 #include "views/ledger_rules.h"
 
+#include "statemachine/approvers.h"
 #include "statemachine/checkpoint.h"
 
 #include <stdio.h>
@@ -109,4 +110,22 @@ int ledger_rules_catalogue(const struct ledger_rules *r, bool fixed, const struc
     if (r->given && r->given->rules && r->given->rules->role == DSDN_RULES_TRIAL) return DSDN_OK;
     if (r->newest) *catalogue = r->newest;
     return dsdn_rules_vary(catalogue, (*catalogue)->name, r->first, fixed, error);
+}
+
+int ledger_rules_check_past(const struct dsdn_engine *e, const struct dsdn_catalogue *given,
+                            struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    const struct dsdn_rules *ran = dsdn_engine_rules(e)->rules;
+    char hash[65];
+    if (!ran || !ran->module.len || !dsdn_approver_set_cnt(s)) return DSDN_OK;
+    if (given && given->rules && dsdn_equal32(given->rules->identity, ran->identity)) return DSDN_OK;
+    for (struct dsdn_rules_record r = {0}; dsdn_rules_next(s, &r);)
+        if (dsdn_equal32(r.identity, ran->identity)) return DSDN_OK;
+    dsdn_hex_encode(ran->identity, 32, hash);
+    return dsdn_fail(
+        error, DSDN_E_CATALOGUE,
+        "the native rules were replayed with the module %.16s from a later batch, whose approval was "
+        "not checked; pass the ledger's module with --catalogue, or audit past that batch",
+        hash);
 }

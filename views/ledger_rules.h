@@ -38,4 +38,9 @@ void ledger_rules_of_source(struct ledger_rules *r, struct dsdn_source *source, 
 int ledger_rules_catalogue(const struct ledger_rules *r, bool fixed, const struct dsdn_catalogue **catalogue,
                            struct dsdn_error *error);
 
+/* CATALOGUE: the ledger has approvers, and its native rules were run with a module that the search has found,
+ * but that the engine has not seen published.  The sequencer alone may have chosen that one. */
+int ledger_rules_check_past(const struct dsdn_engine *e, const struct dsdn_catalogue *given,
+                            struct dsdn_error *error);
+
 #endif
