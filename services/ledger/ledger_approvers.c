@@ -84,8 +84,9 @@ int ledger_approvers_turn(struct ledger *l, struct dsdn_error *error)
     const struct dsdn_state *s = host_state(&l->seq.host);
     if (!a->has_checked && ledger_keys_may_sign(l)) {
         a->has_checked = true;
-        if (check_options(l, s, &why) && !a->is_running) return *error = why, why.code;
-        if (why.code) dsdn_line(l->seq.lines, DSDN_WARN, "approvers", "%s", why.message);
+        const int rc = check_options(l, s, &why);
+        if (rc && !a->is_running) return *error = why, rc;
+        if (rc) dsdn_line(l->seq.lines, DSDN_WARN, "approvers", "%s", why.message);
     }
     tell_approvers(l, s);
     a->is_running = true;

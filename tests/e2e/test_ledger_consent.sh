@@ -109,6 +109,7 @@ stop a
 start a --adopt-approvers
 until_shows '.approvers | .threshold == 1 and .notice_s == 604800'
 says "Move it off this host" a.log
+[ "$(grep -c "warn  approvers" a.log)" = 1 ] || fail "the adoption has other warnings: $(cat a.log)"
 stop a
 cannot_start "has approvers already" --adopt-approvers --approver "$ann"
 catalogue=v2.wasm start a --adopt-approvers --upgrade

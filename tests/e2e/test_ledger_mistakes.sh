@@ -256,6 +256,13 @@ if can_run "WebAssembly rules" wasi; then
     wasm -DRULES=2 -DRENUMBERED -o renumbered.wasm
     refuses_upgrade renumbered.wasm 'the value "each" of Counted.step must keep its number 1'
     wasm -DRULES=2 -DUNLUCKY=5 -o unlucky.wasm
+    module=unlucky.wasm start --upgrade # a sequencer that has waited for the consent stays up
+    until_says "would fail even with consent" sequencer.log
+    approve unlucky.wasm "http://127.0.0.1:$port"
+    until_says "The old rules stay in force" sequencer.log
+    fetch "http://127.0.0.1:$port/status" | grep -qF '"code":"REFUSED"' || fail "/status does not tell of the refusal"
+    send 0 "$(joined 15)"
+    stop
     refuses_upgrade unlucky.wasm 'would break their invariant "luck"'
     upgrade
     await is_upgraded || fail "the new rules are not adopted"
