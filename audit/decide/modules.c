@@ -21,9 +21,11 @@ void modules_review(const struct dsdn_engine *engine, struct dsdn_source *rest, 
     struct ledger_rules found = {.given = catalogue_given()};
     const struct dsdn_error before = verdict->log;
     bool depends_on_rules = before.code == DSDN_E_ROOT || before.code == DSDN_E_INVARIANT;
-    if (!has_modules(engine) || !found.given || (before.code && !depends_on_rules)) return;
-    ledger_rules_of_state(&found, dsdn_engine_state(engine));
-    if (found.unconfirmed.code && rest) ledger_rules_of_source(&found, rest, 0);
+    if (!has_modules(engine) || (before.code && !depends_on_rules)) return;
+    if (!ledger_rules_check_past(engine, found.given, &found.unconfirmed) && found.given) {
+        ledger_rules_of_state(&found, dsdn_engine_state(engine));
+        if (found.unconfirmed.code && rest) ledger_rules_of_source(&found, rest, 0);
+    }
     if (found.unconfirmed.code)
         verdict->log = found.unconfirmed;
     else if (depends_on_rules && is_vouched_for(found.given))

@@ -185,6 +185,8 @@ for past in v1.so moved.wasm; do ends 0 dsdn-replay --verify "$ledger" --rules r
 stop a
 ends 0 dsdn-replay --verify a --rules rules.txt --genesis genesis.json --json
 is '[.rules[].kind] | join(" ")' "native webassembly"
+refuses 6 "whose approval was not checked" dsdn-replay --verify a --rules rules.txt --genesis genesis.json --to seq:1
+ends 0 dsdn-replay --verify a --rules rules.txt --genesis genesis.json --to seq:1 --catalogue v1.so
 has_loans "A:5:1 B:5:0 C:5:0 D:5:0" a
 
 # ---- a large first module
