@@ -78,13 +78,14 @@ async function kept() {
   const patient = ledger.send(key, written());
   const sent = await ledger.send(key, written(10), early);
   assert.deepEqual([sent.state, sent.preconfirmation.transaction, sent.transaction.id], ['preconfirmed', sent.id, sent.id]);
+  assert.deepEqual(sent.changes.map(({row}) => row.count), ['11']);
   assert.ok(Buffer.from(sent.transaction.bytes).readBigUInt64LE(42) > Date.now() + 23 * 3600000, 'it outlives its promise');
 
   const stored = await ledger.prepare(key, written(100)), submitted = ledger.submit(stored);
   await ledger.send(key, written(1000), early); // so the stored one waits at the server already
   for (const client of [ledger, ledger, other]) assert.equal((await client.submit(stored, early)).preconfirmation.transaction, stored.id);
   const rejected = await failure(other.send(key, [written(), absent], {atomic: true, ...early}));
-  assert.deepEqual([rejected.code, rejected.event, rejected.outcome, rejected.state], ['NO_NOTE', 1, 'rejected', 'preconfirmed']);
+  assert.deepEqual([rejected.code, rejected.event, rejected.outcome, rejected.state, rejected.changes], ['NO_NOTE', 1, 'rejected', 'preconfirmed', []]);
 
   const reading = await ledger.read('note', note, ahead), page = await ledger.page('note', {prefix: note[0], ...ahead});
   assert.deepEqual([reading.row.count, reading.state, page.rows, page.state], ['1111', 'preconfirmed', [reading.row], 'preconfirmed']);

@@ -97,13 +97,14 @@ def kept():
     patient = ledger.send_async(key, written())
     id, sequence = sent = ledger.send(key, written(10), **EARLY)
     assert (sent.state, sent.preconfirmation["transaction"], sent.transaction.id) == ("preconfirmed", id, id)
+    assert [change["row"]["count"] for change in sent.changes] == ["11"]
 
     stored = ledger.prepare(key, written(100))
     submitted = ledger.submit_async(stored)
     ledger.send(key, written(1000), **EARLY)  # so the stored one waits at the server already
     assert [client.submit(stored, **EARLY).preconfirmation["transaction"] for client in (ledger, ledger, other)] == [stored.id] * 3
     rejected = fails("NO_NOTE", other.send, key, [written(), ABSENT], atomic=True, **EARLY)
-    assert (rejected.event, rejected.outcome, rejected.state) == (1, "rejected", "preconfirmed")
+    assert (rejected.event, rejected.outcome, rejected.state, rejected.changes) == (1, "rejected", "preconfirmed", [])
 
     reading, page = ledger.read("note", NOTE, **AHEAD), ledger.page("note", prefix=NOTE[0], **AHEAD)
     assert (reading.row["count"], reading.state, page.rows, page.state) == ("1111", "preconfirmed", [reading.row], "preconfirmed")
@@ -120,6 +121,7 @@ def kept():
         ]
         print("promised", flush=True)
         assert [(*answer.result(), answer.result().state) for answer in answers] == [(id, sequence, "included")] * 3
+        assert [answer.result().changes for answer in answers] == [copy["changes"]] * 3
     failure = fails("NO_NOTE", other.confirm, rejected.preconfirmation)
     assert (failure.event, failure.outcome, failure.state) == (1, "rejected", "included")
     assert int.from_bytes(sent.transaction.bytes[42:50], "little") / 1000 > time.time() + 23 * 3600, "it outlives its promise"

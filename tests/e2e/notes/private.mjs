@@ -121,17 +121,16 @@ async function real() {
   const ledger = await connect(url, {token, timeout}), watcher = ledger.watch('note', {prefix: topic});
   assert.deepEqual((await watcher.next()).value, []);
 
-  const early = await ledger.send(key, written(0), {wait: 'preconfirmed', reference: 'first'});
-  assert.deepEqual([early.state, early.changes[0].table, rowsOf(early)], ['preconfirmed', 'note', [note(0, '5')]]);
-  assert.deepEqual([(await ledger.confirm(early.preconfirmation)).changes, (await watcher.next()).value], [early.changes, rowsOf(early)]);
+  const first = await ledger.send(key, written(0), {reference: 'first'});
+  assert.deepEqual([first.changes[0].table, rowsOf(first), (await watcher.next()).value], ['note', [note(0, '5')], [note(0, '5')]]);
   await watcher.return();
   const offline = await sign(ledger.schema, key, written(0), {nonce: await ledger.nextNonce(key.publicKey)});
   assert.deepEqual(rowsOf(await ledger.submit(offline)), [note(0, '10')]);
-  assert.deepEqual((await ledger.send(key, written(0), {reference: 'first'})).changes, early.changes);
+  assert.deepEqual((await ledger.send(key, written(0), {reference: 'first'})).changes, first.changes);
   assert.deepEqual(rowsOf(await fails('NO_NOTE', ledger.send(key, [erased(0), erased(0)]))), []);
   assert.deepEqual(rowsOf(await fails('NO_NOTE', ledger.send(key, [erased(0), erased(0)], {atomic: false}))), [null]);
   const many = await ledger.send(key, Array.from({length: 1001}, (_, number) => written(number)));
-  assert.deepEqual([early.changesTruncated, many.changesTruncated], [undefined, true]);
+  assert.deepEqual([first.changesTruncated, many.changesTruncated], [undefined, true]);
 
   const trust = {genesis: ledger.schema.genesis, vouchedBy: auditor.publicKey}, vouched = await connect(auditorUrl, {...trust, token, timeout});
   while (!await vouched.row('note', [topic, 1000])) await sleep(50);

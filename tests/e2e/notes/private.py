@@ -161,16 +161,15 @@ def real():
     watcher = ledger.watch("note", prefix=topic)
     assert next(watcher) == []
 
-    early = ledger.send(key, written(0), wait="preconfirmed", reference="first")
-    assert (early.state, early.changes[0]["table"], rows_of(early)) == ("preconfirmed", "note", [note(0, "5")])
-    assert (ledger.confirm(early.preconfirmation).changes, next(watcher)) == (json.loads(json.dumps(early))["changes"], rows_of(early))
+    first = ledger.send(key, written(0), reference="first")
+    assert first.changes[0]["table"] == "note" and rows_of(first) == next(watcher) == [note(0, "5")]
     watcher.close()
     assert rows_of(ledger.submit(sign(ledger.schema, key, written(0), nonce=ledger.next_nonce(key.public_key)))) == [note(0, "10")]
-    assert ledger.send(key, written(0), reference="first").changes == early.changes
+    assert ledger.send(key, written(0), reference="first").changes == first.changes
     assert rows_of(fails("NO_NOTE", ledger.send, key, erased)) == []
     assert rows_of(fails("NO_NOTE", ledger.send, key, erased, atomic=False)) == [None]
     many = ledger.send(key, [written(number) for number in range(1001)])
-    assert (early.changes_truncated, many.changes_truncated) == (False, True)
+    assert (first.changes_truncated, many.changes_truncated) == (False, True)
 
     trust = {"genesis": ledger.schema["genesis"], "vouched_by": auditor.public_key}
     vouched = connect(auditor_url, **trust, **access)
