@@ -140,6 +140,18 @@ int review_input(struct input *in, bool is_strict, struct dsdn_error *error)
 
 /* ---- commands without a verdict ---- */
 
+/* A follower stops as soon as the period is final.  So a saved log may have later batches that this run has
+ * not confirmed, and that the question does not read. */
+static bool is_settled_period(const struct input *in)
+{
+    const struct place *to = &in->plan.to;
+    uint64_t time_ms = 0;
+    if (in->kind != INPUT_DA || in->da->settled <= in->source->first) return false;
+    if (to->kind != PLACE_TIME) return to->kind == PLACE_SEQUENCE && to->number < in->da->settled;
+    const bool is_read = !place_batch_time(in, in->da->settled - 1, &time_ms, NULL);
+    return !dsdn_source_seek(in->source, in->source->first, NULL) && is_read && time_ms > to->number;
+}
+
 int review_question(struct input *in, struct dsdn_error *error)
 {
     const struct da_facts *da = in->da;
@@ -147,7 +159,9 @@ int review_question(struct input *in, struct dsdn_error *error)
     if (source.first && plan_checkpoint(&in->plan)) source.base.kind = BASE_CHECKPOINT;
     const struct asked asked = {
         .checks = in->plan.checks, .required = in->plan.required, .pins = in->plan.pins};
-    const uint64_t next = da && da->closed_end ? da->closed_end : source.first + in->source->count;
+    const uint64_t next = da && da->closed_end          ? da->closed_end
+                          : da && is_settled_period(in) ? da->settled
+                                                        : source.first + in->source->count;
     int rc = check_pins(in, true, error);
     if (!rc) rc = verdict_check_question(&asked, &source, &in->pins, next, error);
     if (!rc) rc = input_check_age(in, error);
