@@ -16,7 +16,7 @@ import json
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from factors import AT_THE_DEED, CLOSED, PROVEN, Case, takes
+from factors import AT_THE_DEED, CLOSED, PROVEN, RECORDED, Case, takes
 from history import HEIGHTS_A_DAY, History, Misconduct
 from programs import output_of
 from sources import batches_up_to, damaged_sequence, head_of
@@ -86,6 +86,9 @@ class Oracle:
         if copy in ("altered_proof", "missing_day") and span.height >= self.history.deed_height and case.option != "second copy":
             return FALSE if copy == "altered_proof" else INCOMPLETE
         if copy == "other_batches" and span.height >= self.history.deed_height:
+            return FALSE
+        has_loser = self.history.deed == "double_signature" and span.height == self.history.deed_height - 1
+        if has_loser and case.source in RECORDED | {"data"}:  # which store the rival that wins only at the next height
             return FALSE
         if copy == "forged_signature" and span.last >= damaged_sequence(self.history):
             return FALSE
