@@ -89,4 +89,12 @@ until_answers b ledger '"epoch":1'
 write b 3
 until_answers b rows/note '"number":3'
 [ "$(jq '.rows | length' page)" = 3 ] || fail "the new sequencer lacks rows: $(cat page)"
+
+# ---- an auditor, who has no token
+audit=(dsdn-replay --verify --genesis genesis.json --catalogue v1.so)
+for source in "${address[b]}" "$da" b; do
+    DA_AUTH_TOKEN=$(cat token.read) ends 0 "${audit[@]}" "$source" --reading-key short.key
+    says canonical
+    DA_AUTH_TOKEN=$(cat token.read) refuses 6 "pass its key with --reading-key" "${audit[@]}" "$source"
+done
 echo "a private ledger's keys work"

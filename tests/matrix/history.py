@@ -68,6 +68,7 @@ class History:
         self.disputed = self.checkpoints[1]
         self.log: list[Batch] = []
         self.heights: dict[bytes, int] = {}  # at which a batch was posted
+        self.posts: dict[int, list[bytes]] = {}  # the blobs of each height
         self.payments: dict[bytes, int] = {}  # in a batch
         self.misconduct: list[Misconduct] = []
         self.declared: list[int] = []
@@ -173,7 +174,8 @@ class History:
             first = self.headers.setdefault((batch.sequence, self.signer.epoch), batch)
             if first is not batch and abs(first.origin.height - batch.origin.height) <= ORIGIN_LAG_MAX:
                 self.misconduct.append(Misconduct("double_signature", key("sequencer").hex(), batch.sequence, height))
-        self.chain.post(self.blobs_of(self.unposted))
+        self.posts[height] = self.blobs_of(self.unposted)
+        self.chain.post(self.posts[height])
         self.unposted = []
 
     def play(self) -> None:

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import json
+import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 from history import HEIGHTS_A_DAY, PrivateLedger
 from oracle import INCOMPLETE, OK, Oracle
-from programs import run
-from sealing import date_of_day
+from programs import celestia, daemon, run
+from sealing import DAY_MS, date_of_day
 from wire import sha
 
 Done = subprocess.CompletedProcess[bytes]
@@ -126,6 +127,23 @@ class Reader:
         self.expect(INCOMPLETE, "--reading-key", recording, self.short)
         self.expect(OK, f"to {head.height} proven", recording, history.key_file)
 
+    def with_a_renewed_key(self) -> None:
+        """The key's file is replaced while --follow runs, before the chain has reached the key's end."""
+        history, key, log = self.history, self.folder / "renewed.key", self.folder / "follow.log"
+        shutil.copy(self.short, key)
+        with celestia(self.date(0), DAY_MS // HEIGHTS_A_DAY, home="growing") as node:
+            for height in range(2, UNREAD_FROM):
+                node.post(history.posts[height])
+            line = f"--verify {node.source} --follow --to {self.date(LAST_DAY)} --genesis genesis.json --state {self.folder}/followed"
+            with daemon(log, "dsdn-replay", *line.split(), *history.catalogue, "--reading-key", key) as wait_for:
+                wait_for(lambda: "so far" in log.read_text())
+                shutil.copy(history.key_file, key)
+                for height in range(UNREAD_FROM, UNREAD_FROM + 4):
+                    node.post(history.posts[height])
+                wait_for(lambda: "verdict:" in log.read_text())
+        if "canonical log" not in log.read_text():
+            self.complaints.append(f"--follow does not take a renewed key: {log.read_text()[-600:]}")
+
     def keeping_secrets(self) -> None:
         key, text = self.history.key_file, self.history.key_file.read_text().strip()
         self.expect(USAGE, "plain rows", "--verify grown/archive.dsdn --keep-checkpoints grown/days", key)
@@ -140,5 +158,6 @@ def complaints_about_private_ledger(oracle: Oracle, servers: dict[str, str]) -> 
     reader.without_the_key()
     reader.with_the_short_key()
     reader.with_a_longer_key()
+    reader.with_a_renewed_key()
     reader.keeping_secrets()
     return reader.complaints

@@ -57,7 +57,6 @@ class Books(History):
     def __init__(self, chain: Celestia, dice: random.Random) -> None:
         self.standings: dict[bytes, Standing] = {}
         self.log_at: dict[int, list[Batch]] = {1: []}  # the canonical log, as far as the heights up to this one show it
-        self.posts: dict[int, list[bytes]] = {}
         super().__init__(chain, "none", ATTEST_EVERY, dice)
 
     def found(self) -> dict[str, object]:
