@@ -74,9 +74,9 @@ void ledger_withhold(const void *self, struct dsdn_error *why)
     if (!ledger_is_private(self) || !may_quote_rules_or_rows(why->code)) return;
     dsdn_error_format(why, detail, sizeof detail);
     const char *general = dsdn_error_text(why->code);
-    if (why->code == DSDN_E_CATALOGUE) {
-        general = "the module was refused";
-        *why->file = 0; /* it is usually named after its catalogue */
-    }
+    if (why->code == DSDN_E_CATALOGUE) general = "the module was refused";
+    if (why->code == DSDN_E_UPGRADE_REQUIRED) general = "the log needs another module, or a newer release";
+    /* A module's file is usually named after its catalogue. */
+    if (why->code == DSDN_E_CATALOGUE || why->code == DSDN_E_UPGRADE_REQUIRED) *why->file = 0;
     (void)snprintf(why->message, sizeof why->message, "%s", ledger_discreet(self, general, detail));
 }
