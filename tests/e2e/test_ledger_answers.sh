@@ -92,17 +92,28 @@ check once "${node[@]}"
 : >rules.txt
 withholds r UNACKNOWLEDGED
 
+next_ledger() { # NAME OPTION...
+    for host in a r; do stop $host; done
+    mkdir "$work/$1" && cp v1.so auditor.key token.* "$work/$1" && cd "$work/$1" || exit 1
+    catalogue=v1.so
+    found_ledger "${@:2}"
+}
+
+# ---- nor for a state that a quorum could roll back
+next_ledger quorum --parameter fork_window=100000 --unsafe
+add_quorum
+start a --idle 100
+audit r v1.so
+withholds r NOT_FINAL
+
 # ---- a private ledger
-for host in a r; do stop $host; done
-mkdir private && cp v1.so auditor.key token.* private && cd private || exit 1
-catalogue=v1.so
-found_ledger --private
+next_ledger private --private
 api_token=$(cat api.token)
 export api_token
 keys=(--reading-key host-reading.key --api-token-file api.token)
-start a "${keys[@]}"
+start a "${keys[@]}" --idle 3600000
 audit r v1.so "${keys[@]}"
-vouches r
+withholds r NO_BATCH
 api_token='' answers r rows/note UNAUTHORIZED || fail "it answers without a token"
 check once "${node[@]}" --reading-key reading.key
 refuses 6 --reading-key dsdn-replay answer evidence.json "${node[@]}" --catalogue v1.so

@@ -104,7 +104,8 @@ def lies() -> None:
     # An old state is passed off as new, with a true block, a false time, or a block that no source reaches.
     judged(lie(old, height=now["height"], as_of_ms=now["as_of_ms"]), 3, f"the log had {now['next']} batches")
     judged(lie(old, as_of_ms=now["as_of_ms"]), 3, "the time of block")
-    judged(lie(old, height=10**9, as_of_ms=now["as_of_ms"]), 3, "batches")
+    for far in 10**9, 2**63 - 1:
+        judged(lie(old, height=far, as_of_ms=now["as_of_ms"]), 3, "batches")
     judged(lie(old, height=0, as_of_ms=now["as_of_ms"]), 3, "begins at block")
     start = int(json.loads(Path("genesis.json").read_text())["payload"]["da_start"])
     judged(lie(old, height=start, as_of_ms=now["as_of_ms"]), 3, "the log had 0 batches")
