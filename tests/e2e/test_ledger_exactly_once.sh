@@ -69,7 +69,6 @@ take_over() { # from a sequencer that is down
 run_host a
 run_host h1
 await_standby
-approve v2.so "${address[a]}"
 urls=("${address[a]}" "${address[h1]}")
 
 run_payer() { # LANGUAGE PART
@@ -162,6 +161,7 @@ cause() { # FAULT
         replace_sequencer
         ;;
     upgrade)
+        approve v2.so "${address[$sequencer]}"
         catalogue=v2.so
         restart_standby
         await_preconfirmations
