@@ -1,4 +1,5 @@
 /* options.c: the commands and options of dsdn-coordinator. */
+#include "adapters/da_option.h"
 #include "apps/cli/catalogue.h"
 #include "apps/cli/daemon.h"
 #include "apps/coordinator/commands.h"
@@ -56,18 +57,12 @@ struct genesis_options *genesis_options_of(void *options)
 static bool read_da(void *self, const char *text)
 {
     struct settings *s = self;
-    static const char query[] = "?namespace=";
-    s->da_is_avail = strncmp(text, "avail:", 6) == 0;
-    if (strncmp(text, "celestia:", 9) == 0 || s->da_is_avail) text = strchr(text, ':') + 1;
-    else if (!strstr(text, "://")) return false;
-    const char *ns = strstr(text, query);
-    size_t len = ns ? (size_t)(ns - text) : strlen(text);
-    if (!len || len > DSDN_PRIMARY_URL_MAX) return false;
-    memcpy(s->da_url, text, len);
-    s->da_url[len] = 0;
-    s->run.host.da = s->da_url;
-    s->run.ns = ns ? s->ns : NULL;
-    return !ns || dsdn_namespace_parse(ns + sizeof query - 1, s->ns, NULL) == 0;
+    struct da_option da;
+    if (!da_option_parse(text, &da)) return false;
+    s->da_is_avail = da.is_avail;
+    s->run.host.da = memcpy(s->da_url, da.url, strlen(da.url) + 1);
+    s->run.ns = da.has_namespace ? memcpy(s->ns, da.ns, sizeof da.ns) : NULL;
+    return true;
 }
 
 static bool read_listen(void *self, const char *text)
