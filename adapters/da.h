@@ -114,6 +114,7 @@ struct dsdn_da {
     bool token_exposed;  /* the token is sent unencrypted to another host: warn with DSDN_DA_TOKEN_EXPOSED */
     bool token_readable; /* other users can read the token file */
     bool from_peers;     /* it reads from the peer network, and not from a Celestia node */
+    bool from_ledger;    /* it reads from a ledger's URL alone */
 };
 
 /* A format that takes the layer's name. */

@@ -44,6 +44,7 @@ struct history_copy {
     struct proof_archive file;
     uint64_t file_last;
     struct recent recent;
+    bool may_grow; /* `why` is only that a ledger has no newer height */
 };
 
 static bool is_recording(const char *name)
@@ -148,8 +149,10 @@ static int open_recording(struct history_copy *c, uint64_t height, struct dsdn_e
 static int read_recent(struct history_copy *c, uint64_t height, struct dsdn_da_height *out,
                        struct dsdn_error *error)
 {
-    if (height > c->recent.last && !recent_open(&c->recent, &c->mirror, height - 1))
+    if (height > c->recent.last && !recent_open(&c->recent, &c->mirror, height - 1)) {
+        c->may_grow = c->recent.has_answered;
         return lacks(height, error);
+    }
     *out = (struct dsdn_da_height){.height = height};
     return recent_read(&c->recent, height, &out->proof, &out->step, error);
 }
@@ -200,6 +203,7 @@ static void read_slice(struct work_item *job)
     struct dsdn_da_height h = {.height = c->next - 1};
     int rc = DSDN_OK;
     c->slice.len = c->taken = 0;
+    c->may_grow = false;
     while (!rc && h.height < c->last && c->slice.len < SLICE_BYTES) {
         rc = read_height(c, h.height + 1, &h, &c->why);
         if (!rc) rc = add_to_slice(c, &h, &c->why);
@@ -273,6 +277,14 @@ int history_copy_get(struct history_copy *c, uint64_t height, uint64_t last, str
     c->job = (struct work_item){.run = read_slice, .done = slice_done};
     workers_add(c->workers, WORK_HEAL, &c->job);
     return DSDN_E_AGAIN;
+}
+
+bool history_copy_may_grow(struct history_copy *c)
+{
+    if (c->working || !c->may_grow || c->taken < c->slice.len) return false;
+    c->why.code = DSDN_OK;
+    c->may_grow = false;
+    return true;
 }
 
 /* history_copy_get polls for the result. */

@@ -27,5 +27,8 @@ void history_copy_close(struct history_copy *c);
  * reads ahead as far as `last`.  AGAIN: ask again later.  NOT_FOUND: it has none of these. */
 int history_copy_get(struct history_copy *c, uint64_t height, uint64_t last, struct dsdn_da_height *out,
                      struct dsdn_error *error);
+/* After NOT_FOUND: whether a ledger's host has shown that its newest height is a lower one.  If so, the next
+ * call of history_copy_get asks it again. */
+bool history_copy_may_grow(struct history_copy *c);
 
 #endif

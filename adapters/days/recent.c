@@ -16,9 +16,9 @@ bool recent_open(struct recent *r, struct mirror *m, uint64_t above)
 {
     struct dsdn_header_link link;
     r->last = r->step.len = 0;
-    if (!mirror_read_optional(m->name, RECENT_STEP, &m->patience, &r->step)) return false;
-    if (!dsdn_step_link_read(last_step(r), &link) || link.height <= above || link.height > INT64_MAX)
-        return false;
+    r->has_answered = mirror_read_optional(m->name, RECENT_STEP, &m->patience, &r->step) &&
+                      dsdn_step_link_read(last_step(r), &link) && link.height <= INT64_MAX;
+    if (!r->has_answered || link.height <= above) return false;
     r->mirror = m;
     r->last = link.height;
     return true;

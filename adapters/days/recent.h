@@ -17,6 +17,7 @@ enum {
 struct recent {
     struct mirror *mirror;
     uint64_t last;           /* 0: the copy offers none */
+    bool has_answered;       /* with a step, even if that was too low */
     struct dsdn_buffer step; /* of `last` */
     struct dsdn_buffer page;
     uint64_t first;  /* the height at which the page begins */

@@ -40,6 +40,10 @@ void heights_free(struct heights *h);
  * downloaded to scratch_dir.  The strings must outlive the protocol; genesis is a hash. */
 void heights_add_own_days(struct heights *h, const uint8_t genesis[32], const char *dir);
 void heights_add_copy(struct heights *h, const uint8_t genesis[32], const char *name, const char *scratch_dir);
+/* heights_follow_copy is for a process with neither peers nor a Celestia node, whose copy is a ledger's URL with the heights from
+ * `first` on.  The layer is current once that host has nothing newer, and asks it again after each poll_ms.  As in an audit, a
+ * step that follows an expired header is judged at its own time. */
+void heights_follow_copy(struct heights *h, uint64_t first, uint32_t poll_ms);
 
 /* ---- the primary DA layer; one at a time ---- */
 

@@ -58,6 +58,14 @@ void heights_add_copy(struct heights *h, const uint8_t genesis[32], const char *
     h->scratch_dir = scratch_dir;
 }
 
+void heights_follow_copy(struct heights *h, uint64_t first, uint32_t poll_ms)
+{
+    assert(!h->swarm && first && copy_bit(h, COPY_GIVEN));
+    h->copy_first = first;
+    h->copy_poll_ms = poll_ms ? poll_ms : RETRY_MS;
+    h->accepts_expired = true;
+}
+
 /* ---- whom to ask ---- */
 
 static bool is_due(const struct peer_reader *r, const struct copy_source *c)
@@ -90,7 +98,7 @@ const char *copies_distrust(struct peer_reader *r, uint64_t supplier, const stru
     const char *label = labels[supplier - FIRST_COPY_ID];
     const uint64_t now = heights_now(r->heights);
     if (now < c->distrusted_ms) return label;
-    if (!c->refusals && r->heights->options.lines)
+    if (!c->refusals && r->heights->options.lines && !r->heights->copy_first)
         dsdn_line(r->heights->options.lines, DSDN_WARN, "history", "the history from %s is refused: %s",
                   label, why->message);
     c->why = *why;
@@ -123,6 +131,7 @@ static bool plan(const struct peer_reader *r, struct scan *s)
         s->at = s->last - lower(s->last - start, SCAN_HEIGHTS - 1);
     } else if (needs_anchor(r)) {
         s->at = start - lower(start - 1, COPY_STEP_REACH);
+        if (s->at < r->heights->copy_first) s->at = r->heights->copy_first;
         s->last = lower(r->top, start + COPY_STEP_REACH);
     } else if (verify_knows(r, r->next)) {
         if (slot_at(r, r->next)) return false;
@@ -154,6 +163,25 @@ void copies_end_scan(struct peer_reader *r)
     r->scan = (struct scan){.copy = NULL};
 }
 
+/* The only source was asked for the height above all verified ones, and does not have it yet. */
+static bool is_at_newest(const struct peer_reader *r, const struct dsdn_error *why)
+{
+    const struct scan *s = &r->scan;
+    return r->heights->copy_first && why->code == DSDN_E_NOT_FOUND && !needs_anchor(r) &&
+           s->at == r->top + 1 && s->copy->open && history_copy_may_grow(s->copy->open);
+}
+
+static void await_growth(struct peer_reader *r)
+{
+    struct copy_source *c = r->scan.copy;
+    copies_end_scan(r);
+    c->why.code = DSDN_OK;
+    c->failures = 0;
+    c->retry_ms = heights_now(r->heights) + r->heights->copy_poll_ms;
+    r->reached_copy = true;
+    peer_reader_progress(r);
+}
+
 /* A copy that was of no use is closed, because its files may have changed by the next attempt. */
 static void finish_scan(struct peer_reader *r, const struct dsdn_error *why)
 {
@@ -164,8 +192,8 @@ static void finish_scan(struct peer_reader *r, const struct dsdn_error *why)
     if (now >= c->distrusted_ms) c->why = was_useful ? (struct dsdn_error)DSDN_ERROR_INIT : *why;
     c->failures = was_useful ? 0 : c->failures + 1;
     if (was_useful) return;
-    c->retry_ms = now + backoff_after(c->failures, RETRY_MS,
-                                      why->code == DSDN_E_NOT_FOUND ? LACKING_MAX_MS : FAILING_MAX_MS);
+    const bool is_asked_soon = why->code == DSDN_E_NOT_FOUND || r->heights->copy_first;
+    c->retry_ms = now + backoff_after(c->failures, RETRY_MS, is_asked_soon ? LACKING_MAX_MS : FAILING_MAX_MS);
     history_copy_close(c->open);
     c->open = NULL;
 }
@@ -241,6 +269,10 @@ void copies_run(struct peer_reader *r)
         if (rc == DSDN_E_AGAIN) return;
         bytes += rc ? 0 : h.proof.len + h.step.len;
         if (!rc && take_height(r, &h, &link) && r->scan.at <= r->scan.last) continue;
+        if (is_at_newest(r, &why)) {
+            await_growth(r);
+            return;
+        }
         if (!rc)
             dsdn_fail(&why, DSDN_E_NOT_FOUND, "its headers up to height %llu do not lead to a verified one",
                       (unsigned long long)h.height);

@@ -246,7 +246,7 @@ static void write_status(const struct dsdn_da *da, struct dsdn_text *t)
     }
     heights_status(d->heights, &status);
     dsdn_text_open(t, '{');
-    dsdn_text_member_u64(t, "peers", swarm_count(d->heights->swarm));
+    dsdn_text_member_u64(t, "peers", d->heights->swarm ? swarm_count(d->heights->swarm) : 0);
     dsdn_text_key(t, "current");
     dsdn_text_bool(t, status.current);
     dsdn_text_member_u64(t, "verified_height", status.newest.height);
@@ -287,7 +287,9 @@ int heights_open_peers_da(struct heights *h, const struct dsdn_primary_options *
     struct heights_da *d = da_new(h, options);
     *da = NULL;
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to read from peers");
-    d->base.from_peers = true;
+    d->base.from_ledger = h->copy_first != 0;
+    d->base.from_peers = !d->base.from_ledger;
+    if (d->base.from_ledger) d->base.name = "the ledger's URL";
     d->no_post.ops = &no_post_ops;
     d->chain_id = options->chain_id ? strdup(options->chain_id) : NULL;
     d->state_dir = options->state_dir ? strdup(options->state_dir) : NULL;

@@ -151,6 +151,8 @@ struct heights {
     uint8_t genesis[32];     /* of the copies */
     const char *scratch_dir; /* for their downloads */
     struct copy_source copies[READERS][COPIES];
+    uint64_t copy_first;     /* of heights_follow_copy; 0: the copy is not the only source */
+    uint32_t copy_poll_ms;
     unsigned copies_sent_past; /* a bit for each that has sent proofs to `past` */
     bool others_lead;          /* the layer has a Celestia node, but `reader` has delivered since that did */
     bool awaits_node, prefers_checkpoint;
@@ -177,6 +179,7 @@ struct peer_reader {
     bool beside_node; /* it is one of the sources of a process that has a Celestia node */
     unsigned copies;  /* a bit for each copy that it may ask */
     struct scan scan;
+    bool reached_copy; /* it has had all that its only source had */
 
     /* Trust. */
     struct dsdn_chain *chain;   /* the hashes that are known */

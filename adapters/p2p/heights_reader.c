@@ -169,6 +169,7 @@ static bool peers_agree(const struct peer_reader *r)
 static bool is_fresh(struct peer_reader *r)
 {
     const struct heights *h = r->heights;
+    if (h->copy_first) return r->reached_copy;
     if (!r->light.height || verify_is_expired(r)) return false;
     if (had_expired(r) && !r->agreed) r->agreed = peers_agree(r);
     if (had_expired(r) && !r->agreed) return false;
@@ -266,6 +267,20 @@ static int explain_stall(struct peer_reader *r, struct census c, uint64_t needed
     return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no connected peer has it", height);
 }
 
+/* A download has its own timeouts, so one that is still running counts as a response. */
+static int explain_copy(struct peer_reader *r, enum dsdn_da_answer *answer, struct dsdn_error *error)
+{
+    const struct dsdn_error *why = r->refusal.code ? &r->refusal : &r->heights->copies[READER_NEW][COPY_GIVEN].why;
+    const unsigned long long height = r->next;
+    r->responses += !why->code;
+    if (!why->code) return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the ledger has not delivered it yet", height);
+    *answer = r->refusal.code ? r->refusal_answer : DSDN_DA_UNAVAILABLE;
+    if (why->code == DSDN_E_WRONG_GENESIS) return dsdn_fail(error, why->code, "the URL serves another ledger than that of the genesis");
+    if (why->code == DSDN_E_NOT_FOUND)
+        return dsdn_fail(error, DSDN_E_IO, "height %llu: the URL is not that of a ledger's host that is up to date (%.250s)", height, why->message);
+    return dsdn_fail(error, dsdn_error_exit(why->code) == 3 ? why->code : DSDN_E_IO, "cannot read the ledger's URL: %.350s", why->message);
+}
+
 static int explain(struct peer_reader *r, enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
     uint64_t needed = fetch_needed(r);
@@ -275,6 +290,7 @@ static int explain(struct peer_reader *r, enum dsdn_da_answer *answer, struct ds
         if (rc != DSDN_E_CHAIN) r->stuck.code = DSDN_OK;
         return rc;
     }
+    if (r->heights->copy_first) return explain_copy(r, answer, error);
     if (r->next > r->top && verify_is_expired(r)) {
         *answer = DSDN_DA_BAD_HEADER;
         return dsdn_fail(error, DSDN_E_UNVERIFIED,
@@ -314,7 +330,7 @@ int peer_reader_next(struct peer_reader *r, uint32_t wait_ms, struct dsdn_da_hei
     struct swarm *s = r->heights->swarm;
     bool was_current = r->current;
     /* A caller without an event loop of its own keeps the links busy while it works through what has arrived. */
-    if (wait_ms) swarm_wait(s, 0);
+    if (wait_ms && s) swarm_wait(s, 0);
     if (!r->active) peer_reader_progress(r);
     if (!r->active) r->advanced_ms = heights_now(r->heights);
     r->active = true;
@@ -324,6 +340,9 @@ int peer_reader_next(struct peer_reader *r, uint32_t wait_ms, struct dsdn_da_hei
         peer_reader_run(r);
         if (deliver(r, height, answer)) return DSDN_OK;
         if (heights_now(r->heights) >= deadline || r->stuck.code || (r->current && !was_current)) return explain(r, answer, error);
-        swarm_wait(s, (uint32_t)(deadline - heights_now(r->heights)));
+        if (s)
+            swarm_wait(s, (uint32_t)(deadline - heights_now(r->heights)));
+        else
+            clock_sleep(1); /* a copy's job wakes nobody */
     }
 }

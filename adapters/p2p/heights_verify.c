@@ -175,7 +175,7 @@ static bool climb(struct peer_reader *r, uint64_t peer, struct dsdn_view step, c
         r->light = light;
         if (too_old) r->heights->status.expired_to = link->height;
         if (too_old) r->agreed = false;
-        r->heights->accepts_expired = is_too_old(r) && r->heights->accepts_expired;
+        if (!is_too_old(r) && !r->heights->copy_first) r->heights->accepts_expired = false;
         return true;
     }
     if (verdict == DSDN_LIGHT_FORGED && why.code != DSDN_E_INCOMPLETE) {

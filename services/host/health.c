@@ -107,9 +107,9 @@ void health_because(struct health *h, const char *code, const char *advice, cons
     va_end(args);
 }
 
-static uint64_t still_after(const struct health *h, bool from_peers)
+static uint64_t still_after(const struct health *h, bool relayed)
 {
-    uint64_t usual = STILL_INTERVALS * h->interval_ms, least = from_peers ? STILL_PEERS_MS : STILL_LEAST_MS;
+    uint64_t usual = STILL_INTERVALS * h->interval_ms, least = relayed ? STILL_PEERS_MS : STILL_LEAST_MS;
     return !usual ? STILL_UNKNOWN_MS : usual < least ? least : usual;
 }
 
@@ -151,11 +151,20 @@ static const struct source_texts of_peers = {
     "the peers have had",
     "check this host's network connection, whether Celestia makes blocks, and whether the coordinator's Celestia node is in sync"};
 
+static const struct source_texts of_ledger = {
+    "the ledger's URL has not responded",
+    "check that the ledger's host is running and reachable",
+    "give the URL of a host that has the whole history",
+    "check the URL, and what /ready of the ledger's host says",
+    "the newest block at the ledger's URL is",
+    "the ledger's URL has had",
+    "check what /ready of the ledger's host says, and whether its Celestia node is in sync"};
+
 static const char frozen_advice[] = "unless the chain was reset, check that the node is in sync, and " CELESTIA_OUTDATED_ADVICE;
 
 bool health_reads(struct health *h, const struct health_view *v)
 {
-    const struct source_texts *t = v->da->from_peers ? &of_peers : &of_node;
+    const struct source_texts *t = v->da->from_peers ? &of_peers : v->da->from_ledger ? &of_ledger : &of_node;
     uint64_t silent = v->now_ms - h->answered_ms, polls = (uint64_t)SILENT_POLLS * v->poll_ms;
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
     bool too_old = dsdn_da_health(v->da).too_old; /* the node answers, but with errors, or is not asked at all */
@@ -170,8 +179,8 @@ bool health_reads(struct health *h, const struct health_view *v)
     else if (h->head && h->head < v->read)
         health_because(h, "NODE_BEHIND", t->still_advice, "%s %llu, but this log has been read up to %llu", t->behind,
                        (unsigned long long)h->head, (unsigned long long)v->read);
-    else if (h->head && near && v->now_ms - h->head_ms > still_after(h, v->da->from_peers))
-        health_because(h, "NO_NEW_BLOCKS", v->da->from_peers ? t->still_advice : frozen_advice, "%s no block above %llu for %llu s", t->still,
+    else if (h->head && near && v->now_ms - h->head_ms > still_after(h, t != &of_node))
+        health_because(h, "NO_NEW_BLOCKS", t != &of_node ? t->still_advice : frozen_advice, "%s no block above %llu for %llu s", t->still,
                        (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
     else if (!v->caught_up && !h->head && v->read)
         health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu; the newest is not known yet", (unsigned long long)v->read);

@@ -166,7 +166,8 @@ static int open_for_peers(struct host *h, struct dsdn_error *error)
 int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *error)
 {
     const struct host_options *o = h->options;
-    if (!o->da && !h->p2p) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or join the peer network with --join");
+    const bool may_be_ledger = h->service->any_catalogue && o->history_from; /* whose URL also has the newest heights */
+    if (!o->da && !h->p2p && !may_be_ledger) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or join the peer network with --join");
     if (!host_genesis(h)) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
     struct follower_options follower = host_follower_options(h);
     follower.shelf = shelf;

@@ -120,6 +120,7 @@ int p2p_add_history(struct p2p *p, const struct follower *f, struct dsdn_error *
     int rc = history_copy_check(o->history_from, f->genesis.hash, error);
     if (rc) return rc;
     heights_add_copy(p->heights, f->genesis.hash, o->history_from, o->dir);
+    if (!p->swarm && !o->url) heights_follow_copy(p->heights, f->genesis.event.da_start, o->poll_ms);
     return DSDN_OK;
 }
 
