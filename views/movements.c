@@ -78,9 +78,8 @@ const char *holder_address(const struct dsdn_holder *holder, char out[ADDRESS_TE
     return strcmp(holder->kind->name, "account") == 0 ? address_text(holder->owner, out) : NULL;
 }
 
-/* The table of a ledger's holder; NULL for any other holder. */
-static const struct dsdn_table_desc *table_of(const struct dsdn_catalogue *catalogue,
-                                              const struct dsdn_holder *holder)
+const struct dsdn_table_desc *holder_table(const struct dsdn_catalogue *catalogue,
+                                           const struct dsdn_holder *holder)
 {
     struct dsdn_ledger_books books;
     if (dsdn_ledger_books_init(&books, catalogue, NULL)) return NULL;
@@ -94,7 +93,7 @@ void holder_words(struct dsdn_text *text, const struct dsdn_catalogue *catalogue
 {
     char key[65];
     dsdn_text_format(text, "%s", holder->kind->name);
-    const struct dsdn_table_desc *table = table_of(catalogue, holder);
+    const struct dsdn_table_desc *table = holder_table(catalogue, holder);
     if (table) {
         dsdn_text_put(text, ":", 1);
         dsdn_key_text(text, table, dsdn_holder_key(holder));
@@ -110,7 +109,7 @@ void holder_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue
 {
     char key[65];
     cells[0] = cell_of_text(text, holder->kind->name);
-    const struct dsdn_table_desc *table = table_of(catalogue, holder);
+    const struct dsdn_table_desc *table = holder_table(catalogue, holder);
     if (table) {
         cells[1] = cell_of_text(text, "");
         dsdn_key_text(text, table, dsdn_holder_key(holder));
@@ -155,7 +154,7 @@ struct dsdn_cell holder_key_cell(struct dsdn_text *text, const struct dsdn_catal
                                  const struct dsdn_holder *holder)
 {
     char key[65];
-    const struct dsdn_table_desc *table = table_of(catalogue, holder);
+    const struct dsdn_table_desc *table = holder_table(catalogue, holder);
     if (table) return row_key_cell(text, table, dsdn_holder_key(holder));
     if (holder->kind->numbered) return cell_of_number(dsdn_load64_be(holder->subject));
     return cell_of_text(text,

@@ -32,6 +32,9 @@ const char *movement_amount(struct denomination denomination, uint64_t units, ch
 enum { MOVEMENT_SUM_LEN = 48 };
 const char *movement_sum(uint8_t decimals, dsdn_u128 units, char out[MOVEMENT_SUM_LEN]);
 
+/* The table of a ledger's holder; NULL for any other holder. */
+const struct dsdn_table_desc *holder_table(const struct dsdn_catalogue *catalogue,
+                                           const struct dsdn_holder *holder);
 /* Writes "treasury", "account KEY", "stake of OWNER (SUBJECT)", or for a ledger "TABLE.COLUMN:KEY". */
 void holder_words(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
                   const struct dsdn_holder *holder);

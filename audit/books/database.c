@@ -7,26 +7,20 @@
 #include "audit/tell/recheck.h"
 #include "audit/check/run.h"
 #include "log/kind.h"
-#include "roles/chain/books.h"
-#include "statemachine/engine/books.h"
 #include "views/cells.h"
-#include "views/events.h"
-#include "views/movements.h"
+#include "views/log_history.h"
 
 #include <stdlib.h>
 #include <strings.h>
 
-#define TEXT_MAX ((size_t)8 << 20) /* the cells of one event or row, or a statement */
+#define TEXT_MAX ((size_t)8 << 20) /* the cells of one row, or a statement */
 
 struct audit_file {
     const struct audit_options *options;
     struct output out;
-    const struct dsdn_catalogue *catalogue;
     struct database *events, *movements; /* the first owns the file; NULL once that is closed */
     struct dsdn_text text;
-    struct movement_place place; /* of the next movement */
-    uint64_t movement_cnt;
-    struct decimals decimals;
+    struct log_history history;
     struct dsdn_error failure; /* of a hook that cannot return it */
 };
 
@@ -131,25 +125,18 @@ static int put_event_view(struct audit_file *f, const struct dsdn_event_desc *ev
     return rc ? rc : database_run(f->events, t->bytes, NULL, error);
 }
 
-static int put_movement(void *self, const struct dsdn_movement *m, struct dsdn_error *error)
+static int put_history(void *self, enum history_table table, const struct dsdn_text *text,
+                       const struct dsdn_cell *cells, struct dsdn_error *error)
 {
-    struct audit_file *f = self;
-    struct dsdn_cell cells[MOVEMENT_FIELDS];
-    decimals_note(&f->decimals, f->place.denomination, m->amount);
-    movement_cells(&f->text, f->catalogue, ++f->movement_cnt, &f->place, m, cells);
-    return database_row(f->movements, &f->text, cells, error);
+    const struct audit_file *f = self;
+    return database_row(table == HISTORY_EVENTS ? f->events : f->movements, text, cells, error);
 }
 
 static void entered(void *self, struct dsdn_engine *e)
 {
     struct audit_file *f = self;
     dsdn_engine_record_movements(e);
-    f->catalogue = dsdn_engine_books(e);
-    f->place = movement_start(e);
-    if (catalogue_has(dsdn_engine_catalogue(e), CATALOGUE_MONEY))
-        f->failure.code = dsdn_books_open(dsdn_engine_state(e), put_movement, f, &f->failure);
-    else
-        f->failure.code = dsdn_ledger_books_open(e, put_movement, f, &f->failure);
+    f->failure.code = log_history_start(&f->history, e, &f->failure);
 }
 
 static int check_entered(const struct audit_file *f, struct dsdn_error *error)
@@ -162,24 +149,8 @@ static int put_batch(void *self, const struct dsdn_engine *e, const struct dsdn_
                      struct dsdn_error *error)
 {
     struct audit_file *f = self;
-    const uint64_t first = dsdn_head(dsdn_engine_state(e))->event_count - batch->op_cnt;
-    const struct dsdn_movement *list;
-    size_t cnt;
-    int rc = check_entered(f, error);
-    for (uint32_t op = 0; !rc && op < batch->op_cnt; op++) {
-        struct dsdn_cell cells[EVENT_FIELDS];
-        struct shown event;
-        event_show(&event, batch->catalogue, batch, op, first);
-        rc = event_cells(&f->text, &event, false, cells, error);
-        if (!rc) rc = database_row(f->events, &f->text, cells, error);
-    }
-    f->catalogue = dsdn_engine_books(e);
-    if (!rc) rc = dsdn_engine_movements(e, &list, &cnt, error);
-    for (size_t i = 0; !rc && i < cnt; i++) {
-        f->place = movement_place(e, batch, &list[i]);
-        rc = put_movement(f, &list[i], error);
-    }
-    return rc;
+    const int rc = check_entered(f, error);
+    return rc ? rc : log_history_batch(&f->history, e, batch, error);
 }
 
 /* ---- the end ---- */
@@ -228,7 +199,7 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
     const int status = dsdn_error_exit(outcome);
     if (status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED || run->input.untouched)
         return DSDN_OK; /* no verdict on the log */
-    decimals_warn(&f->decimals, &run->input);
+    decimals_warn(&(struct decimals){f->history.decimals_seen}, &run->input);
     int rc = check_entered(f, error);
     if (!rc) rc = put_verdict(f, run, outcome, failure, error);
     if (run->started) {
@@ -263,7 +234,9 @@ int export_database(const struct audit_options *o, struct dsdn_error *error)
     if (rc) return close_file(&f, rc, error);
     verifying.verify = true;
     dsdn_text_init(&f.text, TEXT_MAX, 0);
+    log_history_init(&f.history, put_history, &f);
     rc = replay_hooked(&verifying, &hooks, error);
+    log_history_free(&f.history);
     dsdn_text_free(&f.text);
     return f.events ? close_file(&f, rc, error) : rc;
 }
