@@ -8,6 +8,7 @@
 #endif
 
 #include <string.h>
+#include <sys/stat.h>
 
 #define AT(field) offsetof(struct mirror_options, field)
 
@@ -22,8 +23,11 @@ static const struct cli_option rows[] = {
      "It is created if necessary. The mirror never writes to a table that it did not create, and fails if "
      "such a table has a name that it needs.", NULL},
     {"events", 'e', CLI_FLAG, NULL, AT(events), 0, 0, CLI_ALL, "DSDN_MIRROR_EVENTS", NULL,
-     "also write a row for each event, with its outcome\n"
-     "The row also names the event's author.", NULL},
+     "also write the table `event`, and the history of a log that is no ledger\n"
+     "That table has each event's author, nonce and outcome. The history has its fields too, and each movement.", NULL},
+    {"no-history", 0, CLI_FLAG, NULL, AT(no_history), 0, 0, CLI_ALL, "DSDN_MIRROR_NO_HISTORY", NULL,
+     "leave out the history: the tables dsdn_events and dsdn_movements\n"
+     "If they exist, they are renamed, because they would become incomplete.", NULL},
     {"nats", 0, CLI_TEXT, "URLS", AT(nats.urls), 0, 0, CLI_ALL, "DSDN_MIRROR_NATS", NULL,
      "publish events and row changes to NATS JetStream at nats://HOST:PORT or tls://HOST:PORT; a database then needs --to\n"
      "Separate the servers of one cluster with commas. Either all URLs begin with nats://, or all with "
@@ -39,10 +43,16 @@ static const struct cli_option rows[] = {
      "publish batches before they are settled; a rollback is then a message", NULL},
     {"log", 0, CLI_TEXT, "DIR", AT(log), 0, 0, CLI_ALL, "DSDN_MIRROR_LOG", "FILE",
      "read a log directory, which may grow, or an archive instead of Celestia", NULL},
+    {"ledger", 0, CLI_TEXT, "URL", AT(ledger), 0, 0, CLI_ALL, "DSDN_MIRROR_LEDGER", NULL,
+     "follow a ledger at the URL of its sequencer or standby, instead of Celestia\n"
+     "The host is not trusted: every block is verified from the Celestia header in --genesis. No token is needed.", NULL},
     {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, CLI_ALL, NULL, NULL,
      "exit when the tables contain the whole log, and the stream all that can be published\n"
      "An unavailable database or stream is then an error.", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
+    {"reading-key", 0, CLI_TEXT, "FILE", AT(host.reading_key), 0, 0, CLI_ALL, "DSDN_MIRROR_READING_KEY", "FILE",
+     "the key that opens a private ledger\n"
+     "After the key's last day, the mirror writes what it could read, and exits with 6. The database and --data are not encrypted.", NULL},
     DAEMON_DA_OPTIONS(CLI_ALL),
     DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_MIRROR"),
     CLI_CATALOGUE(CLI_ALL),
@@ -66,6 +76,8 @@ static const struct cli_option rows[] = {
 static const struct cli_scope scopes[] = {
     {CLI_ALL, "--da --token-file --fallback --data --trusted-header --trusted-state --history-from", NULL, "--log"},
     {CLI_ALL, "--join --peers --address --mdns --port-mapping --history --serve-mbit --relay-mbit --strangers --keep-log", NULL, "--log"},
+    {CLI_ALL, "--ledger", NULL, "--log"},
+    {CLI_ALL, "--da --history-from --join --peers", NULL, "--ledger"},
     {CLI_ALL, "--stream --nats-credentials --unsettled", "--nats", NULL},
     {.options = NULL}};
 
@@ -78,6 +90,9 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     if (o->nats.urls && !o->to && cli_first_typed("--schema --events"))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--schema and --events have no effect without `--to`; a stream always has the events, and --stream names it");
+    if (o->nats.urls && !o->to && cli_first_typed("--no-history"))
+        return dsdn_fail(error, DSDN_E_USAGE, "--no-history has no effect without `--to`");
+    if (o->host.reading_key) umask(077);
     int rc = cli_load_catalogues(1, error);
     return rc ? rc : mirror_run(options, error);
 }
@@ -87,6 +102,7 @@ static const struct cli_summary overview[] = {
     {"--to CONNECTION", "Keep the state's tables in this PostgreSQL database"},
     {"--nats URLS", "Publish events and row changes to these NATS servers"},
     {"--join TICKET|NAME|HOST", "The network: a ticket, its name, or one of its peers"},
+    {"--ledger URL", "Follow this ledger, whose genesis is in --genesis FILE"},
     {"--log DIR|ARCHIVE", "Mirror this log instead of following a network"},
     {"--data DIR", "Directory for the log of the network"},
     {NULL, NULL}};
@@ -94,7 +110,8 @@ static const struct cli_summary overview[] = {
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"", 1, 0, 0, "--to CONNECTION --join TICKET|NAME|HOST [options]\n--to CONNECTION --genesis FILE --da URL [options]\n--to CONNECTION --log DIR|ARCHIVE [options]\n"
+        {"", 1, 0, 0, "--to CONNECTION --join TICKET|NAME|HOST [options]\n--to CONNECTION --genesis FILE --da URL [options]\n"
+         "--to CONNECTION --genesis FILE --ledger URL [options]\n--to CONNECTION --log DIR|ARCHIVE [options]\n"
          "--nats URLS --join TICKET|NAME|HOST [options]\n--nats URLS --log DIR|ARCHIVE [options]",
          "Keeps the state's tables, and every batch that led to them, in PostgreSQL. Readers always see the state as of\n"
          "a single batch. With --nats, publishes each event and row change once to NATS JetStream.\n"

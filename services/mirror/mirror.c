@@ -1,8 +1,11 @@
 /* mirror.c: when the mirror's steps run, what follows from their failures, and its health. */
 #include "services/mirror/private.h"
 
+#include "log/reading_key.h"
 #include "log/typed.h"
 #include "net/backoff.h"
+#include "services/host/offer.h"
+#include "services/host/placeholder.h"
 #include "views/catalogues.h"
 
 #include <stdio.h>
@@ -22,7 +25,8 @@ enum {
 static struct mirror_progress progress_of(const struct mirror *p)
 {
     struct mirror_progress now = {
-        .tables = dsdn_mirror_counts(p->mirror), .loads = p->loads, .begun = p->begun, .whole = p->whole, .ms = clock_ticks()};
+        .tables = dsdn_mirror_counts(p->mirror), .loads = p->loads, .begun = p->begun, .whole = p->whole, .history = p->history.plan,
+        .ms = clock_ticks()};
     if (p->live) now.next = p->live_next;
     if (p->feed.engine) {
         const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(p->feed.engine));
@@ -81,6 +85,9 @@ static void on_health(void *self, struct health *h, bool reading)
         return;
     else if (*s->wait.message)
         health_because(h, "CATCHING_UP", "wait", "%s", s->wait.message);
+    else if (s->history == DSDN_HISTORY_FILL)
+        health_because(h, "CATCHING_UP", "wait", "the history is being filled in: batch %llu of %llu", (unsigned long long)s->next,
+                       (unsigned long long)p->host.log.next);
     else if (!s->begun || s->tables.next < p->host.log.next)
         health_because(h, "CATCHING_UP", "wait", "the tables are at batch %llu of %llu%s", (unsigned long long)s->tables.next,
                        (unsigned long long)p->host.log.next, s->whole ? ": all rows are being written" : "");
@@ -99,7 +106,9 @@ static uint32_t figures(const void *self, struct figure *out)
                                  {"tables", "rows", "state rows written or compared", true, s->tables.rows},
                                  {"tables", "batches", "batches written", true, s->tables.batches},
                                  {"tables", "events", "events in the batches written", true, s->tables.events},
-                                 {"tables", "loads", "full comparisons of the tables with the state", true, s->loads}};
+                                 {"tables", "loads", "full comparisons of the tables with the state", true, s->loads},
+                                 {"tables", "history", "1 while the history is complete, and is written with the other tables", false,
+                                  s->history == DSDN_HISTORY_CONTINUE}};
     uint32_t cnt = p->has_database ? sizeof all / sizeof *all : 0;
     memcpy(out, all, cnt * sizeof *all);
     return cnt + (p->options->nats.urls ? mirror_nats_figures(p, out + cnt) : 0);
@@ -193,7 +202,7 @@ static int tick_database(struct mirror *p, struct dsdn_error *error)
     uint64_t now = clock_ticks();
     if (p->generation != p->host.generation) mirror_disconnect(p);
     p->generation = p->host.generation;
-    bool complete = p->host.has_state && (p->live || !p->host.full.on); /* a full disk lacks the newest batches */
+    bool complete = mirror_has_read(p) && (p->live || !p->host.full.on); /* a full disk lacks the newest batches */
     bool worked = p->begun, due = (complete || p->options->log) && now >= p->retry_ms;
     if (due && !p->failed.code && has_work(p, now)) {
         p->polled_ms = now;
@@ -212,15 +221,26 @@ static int tick_database(struct mirror *p, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* The follower asks a URL again for ever. */
+static int check_ledger(const struct mirror *p, struct dsdn_error *error)
+{
+    const struct dsdn_error *why = &p->host.follower.why;
+    if (!p->options->ledger || !why->code || p->host.follower.is_past_key || (!p->options->once && why->code != DSDN_E_WRONG_GENESIS)) return DSDN_OK;
+    return dsdn_fail(error, why->code, "--ledger: %s", why->message);
+}
+
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct mirror *p = self;
     const struct mirror_options *o = p->options;
-    int rc = p->has_database ? tick_database(p, error) : DSDN_OK;
+    int rc = check_ledger(p, error);
+    if (!rc && p->has_database) rc = tick_database(p, error);
     if (!rc && o->nats.urls) rc = mirror_nats_tick(p, error);
     bool tables_done = !p->has_database || (p->begun && (p->live || o->log) && p->shown.tables.next == p->shown.next);
-    if (!rc && o->once && tables_done && (!o->nats.urls || mirror_nats_done(p))) host_stop(&p->host);
-    return rc;
+    if (rc || !tables_done || (o->nats.urls && !mirror_nats_done(p))) return rc;
+    if (p->host.follower.is_past_key) return mirror_end_of_key(p, "all that it opens is mirrored", error);
+    if (o->once) host_stop(&p->host);
+    return DSDN_OK;
 }
 
 /* --keep-log deletes no batch before it is committed, however long the database or NATS is away. */
@@ -234,6 +254,31 @@ static uint64_t oldest_unread(const void *self)
 
 /* ---- opening ---- */
 
+static int choose_source(struct mirror *p, struct dsdn_error *error)
+{
+    const struct mirror_options *o = p->options;
+    if (o->ledger) {
+        p->host_options.history_from = o->ledger;
+        p->host_options.da = NULL; /* from a variable */
+        return offer_is_url(o->ledger) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--ledger expects the URL of a ledger, with http:// or https://");
+    }
+    if (o->log && offer_is_url(o->log))
+        return dsdn_fail(error, DSDN_E_USAGE, "--log expects a directory or an archive; follow a ledger's URL with --ledger URL --genesis FILE");
+    if (o->log || !o->host.da) return DSDN_OK;
+    p->host_options.da = p->da.url;
+    return da_option_parse(o->host.da, &p->da) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--da expects a node's URL, or celestia:URL?namespace=HEX");
+}
+
+static int check_source(const struct mirror *p, const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    if (p->da.has_namespace && !namespace_is_placeholder(p->da.ns) && genesis->event.da_chain_id.len &&
+        memcmp(p->da.ns, genesis->event.da_namespace, DSDN_NAMESPACE_LEN) != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da differs from the one in the genesis");
+    if (p->options->ledger && !catalogue_check(genesis, NULL) && !catalogue_of_genesis(genesis)->rules)
+        return dsdn_fail(error, DSDN_E_USAGE, "--ledger needs the genesis of a ledger; follow a storage network with --join or --da");
+    return DSDN_OK;
+}
+
 /* If the genesis file cannot be read, opening the log reports why. */
 static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
 {
@@ -241,6 +286,7 @@ static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalo
     *catalogue = catalogue_default();
     if (p->options->log) {
         int rc = feed_open(&p->feed, p->options->log, NULL, &p->stopped, error);
+        if (!rc) rc = dsdn_reading_key_check(&p->feed.genesis, error);
         if (!rc) rc = catalogue_check(&p->feed.genesis, error);
         if (!rc) *catalogue = catalogue_of_genesis(&p->feed.genesis);
         if (!rc) memcpy(p->genesis, p->feed.genesis.hash, 32);
@@ -252,8 +298,10 @@ static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalo
     if (rc || !host_genesis(&p->host) || dsdn_genesis_load(&genesis, &dsdn_io_system, host_genesis(&p->host), NULL)) return rc;
     *catalogue = catalogue_of_genesis(&genesis);
     memcpy(p->genesis, genesis.hash, 32);
+    rc = dsdn_reading_key_check(&genesis, error);
+    if (!rc) rc = check_source(p, &genesis, error);
     dsdn_genesis_free(&genesis);
-    return DSDN_OK;
+    return rc;
 }
 
 static int on_open(void *self, struct dsdn_error *error)
@@ -271,19 +319,24 @@ static int on_open(void *self, struct dsdn_error *error)
                                          .events = o->events,
                                          .stopped = &p->stopped,
                                          .waiting = mirror_report,
-                                         .self = p};
+                                         .self = p,
+                                         .history = &p->history.tables};
     struct dsdn_error no_log = DSDN_ERROR_INIT;
     (void)snprintf(p->dir, sizeof p->dir, "%s/log", o->host.data);
-    int unreadable = find_catalogue(p, &tables.catalogue, &no_log);
+    int unreadable = choose_source(p, &no_log);
+    if (!unreadable) unreadable = dsdn_reading_key_use_file(o->host.reading_key, &no_log);
+    if (!unreadable) unreadable = find_catalogue(p, &tables.catalogue, &no_log);
     const struct catalogue_module *module = catalogue_module(tables.catalogue);
     p->catalogue = tables.catalogue;
-    tables.module = module ? module->hash : NULL;
+    tables.module = p->module = module ? module->hash : NULL;
+    p->history.is_wanted = !o->no_history && (o->events || tables.catalogue->rules);
+    mirror_history_set_rules(&p->history, tables.catalogue, p->module);
     p->has_database = o->to || !o->nats.urls;
     int rc = p->has_database ? dsdn_mirror_new(&tables, &p->mirror, error) : DSDN_OK; /* a usage error comes first */
     if (!rc && o->nats.urls) rc = mirror_nats_open(p, error);
     if (!rc && unreadable) *error = no_log, rc = unreadable;
-    if (!rc && !o->log && !o->host.da && !p->host.peering.joined)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or specify a log with --log");
+    if (!rc && !o->log && !o->ledger && !o->host.da && !p->host.peering.joined)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or specify a ledger's URL with --ledger, or a log with --log");
     if (!rc) rc = host_join(&p->host, NULL, error);
     if (!rc && !o->log) rc = host_open_log(&p->host, NULL, error);
     if (!rc) rc = host_open_jobs(&p->host, 2, error);
@@ -326,7 +379,9 @@ int mirror_run(const struct mirror_options *options, struct dsdn_error *error)
     p->options = options;
     p->host_options = options->host;
     p->failed = (struct dsdn_error)DSDN_ERROR_INIT;
+    mirror_history_init(&p->history, &p->mirror);
     int rc = host_run(&service, &p->host, &p->host_options, error);
+    log_history_free(&p->history.rows);
     free(p);
     return rc;
 }

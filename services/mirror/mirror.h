@@ -12,8 +12,10 @@ struct mirror_options {
     const char *to;     /* connection string; "": from the environment; NULL: the same, but none with NATS */
     const char *schema; /* of the tables */
     const char *log;    /* log directory or archive; NULL: Celestia is followed */
+    const char *ledger; /* a ledger's URL, which is followed instead of Celestia; or NULL */
     const char *listen; /* HOST:PORT */
     bool events;        /* a row for each event too */
+    bool no_history;    /* otherwise a ledger has one, and with `events` any log */
     bool once;          /* return when the tables and the stream have the whole log */
     struct nats_stream_options nats; /* urls NULL: nothing is published */
     bool unsettled;                  /* batches are published before they are settled */

@@ -52,7 +52,7 @@ int mirror_nats_tick(struct mirror *m, struct dsdn_error *error)
     if (n->generation != h->generation) publisher_disconnect(p);
     n->generation = h->generation;
     if (!m->options->log) {
-        if (!h->has_state) return DSDN_OK;
+        if (!mirror_has_read(m)) return DSDN_OK;
         p->store = dsdn_follow_store(h->follower.follow);
         p->settled = h->log.settled;
         n->end = p->unsettled ? h->log.next : h->log.settled;

@@ -3,9 +3,11 @@
 #ifndef DSDN_SERVICES_MIRROR_PRIVATE_H
 #define DSDN_SERVICES_MIRROR_PRIVATE_H
 
+#include "adapters/da_option.h"
 #include "services/host/host.h"
 #include "services/host/openapi.h"
 #include "services/mirror/feed.h"
+#include "services/mirror/history.h"
 #include "services/mirror/mirror.h"
 #include "services/mirror/publisher.h"
 #include "sinks/mirror/mirror.h"
@@ -34,6 +36,7 @@ struct mirror_progress {
     uint64_t next, height; /* of the log, as far as the feed has read it */
     uint64_t loads;        /* times that all rows were compared */
     bool begun, whole;
+    enum dsdn_history_plan history;
     struct dsdn_mirror_wait wait; /* message "": the step is not waiting for the database */
     uint64_t ms;                  /* when this was reported */
 };
@@ -43,6 +46,7 @@ struct mirror {
     struct openapi openapi;
     const struct mirror_options *options;
     struct host_options host_options;
+    struct da_option da;
     uint8_t genesis[32];
     char dir[4096];                /* the follower's log */
     volatile sig_atomic_t stopped; /* set by the loop for a running step; accessed atomically */
@@ -59,6 +63,9 @@ struct mirror {
     /* A running step's, and otherwise the loop's. */
     struct dsdn_mirror *mirror;
     const struct dsdn_catalogue *catalogue; /* of the tables */
+    const uint8_t *module;                  /* as in dsdn_mirror_options */
+    struct mirror_history history;
+    bool told_of_no_history;
     struct feed feed;   /* open until the tables have reached the follower ... */
     bool live;          /* ... and from then on they follow its state */
     uint64_t live_next; /* the batch that comes next; any other means a rollback */
@@ -71,6 +78,12 @@ struct mirror {
     struct dsdn_error failed; /* the result of the last step; code 0: it succeeded */
 };
 
+/* The follower has read the log as far as it can. */
+static inline bool mirror_has_read(const struct mirror *p)
+{
+    return p->host.has_state || p->host.follower.is_past_key;
+}
+
 /* step.c: steps for host_call.  mirror_advance brings the tables to the end of the log; mirror_check only tests the
  * connection and the position; mirror_take_batch adds a batch that the follower has just applied. */
 void mirror_advance(void *self);
@@ -78,6 +91,8 @@ void mirror_check(void *self);
 void mirror_take_batch(void *self);
 /* mirror_disconnect drops what is not committed.  The next step starts from where log and tables agree. */
 void mirror_disconnect(struct mirror *p);
+/* INCOMPLETE: the follower is past its reading key.  result: what became of the tables. */
+int mirror_end_of_key(const struct mirror *p, const char *result, struct dsdn_error *error);
 
 /* mirror.c: a running step sends its progress to the loop.  wait: why the database keeps it waiting, or NULL. */
 void mirror_report(void *self, const struct dsdn_mirror_wait *wait);

@@ -23,7 +23,7 @@ struct found {
 
 struct survey {
     struct found *tables;
-    uint32_t cnt;
+    uint32_t cnt, all_cnt; /* those of the history come last, and count only in the second */
 };
 
 enum { TABLE, IS_TABLE, TABLE_DOC, COLUMN, TYPE, IN_KEY, NEEDS_VALUE, COLUMN_DOC };
@@ -40,6 +40,17 @@ static bool complete(const struct found *f)
 
 /* ---- reading the catalog ---- */
 
+static uint32_t history_cnt(const struct dsdn_mirror *m)
+{
+    return m->options.history ? DSDN_HISTORY_TABLES : 0;
+}
+
+static struct dsdn_schema_layout layout_of(const struct dsdn_mirror *m, uint32_t number)
+{
+    const uint32_t cnt = DSDN_SCHEMA_OWN + m->tables.cnt;
+    return number < cnt ? dsdn_schema_layout(&m->tables, number) : m->options.history->tables[number - cnt].layout;
+}
+
 /* A query over the columns `a` of the relations `c` that have the names of the mirror's tables. */
 static int catalog_query(struct dsdn_mirror *m, const char *selected, struct dsdn_error *error)
 {
@@ -50,9 +61,9 @@ static int catalog_query(struct dsdn_mirror *m, const char *selected, struct dsd
                      "pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped WHERE nspname = ",
                      selected);
     dsdn_schema_literal(t, m->options.schema);
-    for (uint32_t i = 0; i < DSDN_SCHEMA_OWN + m->tables.cnt; i++) {
+    for (uint32_t i = 0; i < DSDN_SCHEMA_OWN + m->tables.cnt + history_cnt(m); i++) {
         dsdn_text_format(t, "%s", i ? ", " : " AND relname IN (");
-        dsdn_schema_literal(t, dsdn_schema_layout(&m->tables, i).name);
+        dsdn_schema_literal(t, layout_of(m, i).name);
     }
     dsdn_text_format(t, ")");
     return dsdn_text_status(t, error);
@@ -89,7 +100,7 @@ static void note_column(struct found *f, const char *const *row)
 static void note(void *self, const char *const *row)
 {
     const struct survey *s = self;
-    for (struct found *f = s->tables; f && f < s->tables + s->cnt; f++) {
+    for (struct found *f = s->tables; f && f < s->tables + s->all_cnt; f++) {
         if (strcmp(f->layout.name, row[TABLE]) != 0) continue;
         f->exists = true;
         f->is_table = *row[IS_TABLE] == 't';
@@ -100,7 +111,7 @@ static void note(void *self, const char *const *row)
 
 static uint32_t added_columns(const struct dsdn_mirror *m, uint32_t number)
 {
-    if (number < DSDN_SCHEMA_OWN) return 0;
+    if (number < DSDN_SCHEMA_OWN || number >= DSDN_SCHEMA_OWN + m->tables.cnt) return 0;
     const struct dsdn_mirror_table *table = &m->tables.list[number - DSDN_SCHEMA_OWN];
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < table->column_cnt; i++) cnt += table->columns[i].of->added;
@@ -109,8 +120,8 @@ static uint32_t added_columns(const struct dsdn_mirror *m, uint32_t number)
 
 static int survey(struct dsdn_mirror *m, struct survey *s, struct dsdn_error *error)
 {
-    for (uint32_t i = 0; i < s->cnt; i++) {
-        s->tables[i].layout = dsdn_schema_layout(&m->tables, i);
+    for (uint32_t i = 0; i < s->all_cnt; i++) {
+        s->tables[i].layout = layout_of(m, i);
         s->tables[i].original_cnt = s->tables[i].layout.column_cnt - added_columns(m, i);
     }
     int rc = catalog_query(m,
@@ -137,7 +148,7 @@ static bool is_ours(const struct survey *s, const struct found *f)
 static int judge(struct dsdn_mirror *m, const struct survey *s, struct dsdn_error *error)
 {
     const char *schema = m->options.schema;
-    for (const struct found *f = s->tables; f && f < s->tables + s->cnt; f++) {
+    for (const struct found *f = s->tables; f && f < s->tables + s->all_cnt; f++) {
         if (!f->exists || is_ours(s, f)) continue;
         if (f->described)
             return dsdn_fail(error, DSDN_E_USAGE,
@@ -148,7 +159,7 @@ static int judge(struct dsdn_mirror *m, const struct survey *s, struct dsdn_erro
                          "%.63s.%s exists and was not created by dsdn-mirror; nothing was changed. To do: %s", schema,
                          f->layout.name, DSDN_ADVICE_SCHEMA);
     }
-    for (const struct found *f = s->tables; f && f < s->tables + s->cnt; f++) {
+    for (const struct found *f = s->tables; f && f < s->tables + s->all_cnt; f++) {
         if (*f->retyped) {
             m->server.advice = "rename or drop that column, and the mirror adds and fills its own";
             return dsdn_fail(error, DSDN_E_AGAIN, "the column %s of %.63s.%s is not of the type that the mirror writes",
@@ -238,7 +249,8 @@ static int owe_rows(struct dsdn_mirror *m, const struct survey *s, struct dsdn_m
     dsdn_text_clear(&m->statement);
     dsdn_text_format(&m->statement, "%s", history ? "DELETE FROM " : "UPDATE ");
     dsdn_schema_name(&m->statement, m->options.schema, "position");
-    dsdn_text_format(&m->statement, "%s WHERE zero = 0", history ? "" : " SET made = ''");
+    if (!history) dsdn_text_format(&m->statement, " SET made = '%s'", position->mark);
+    dsdn_text_format(&m->statement, " WHERE zero = 0");
     if (history) *position = (struct dsdn_mirror_position){.there = false};
     position->older = position->there;
     return s->tables[DSDN_SCHEMA_POSITION].exists ? mirror_execute(m, error) : DSDN_OK;
@@ -254,6 +266,11 @@ static int adopt(struct dsdn_mirror *m, struct survey *s, struct dsdn_mirror_pos
     if (!rc) rc = judge(m, s, error);
     if (!rc && complete(&s->tables[DSDN_SCHEMA_POSITION])) rc = mirror_read_position(m, position, error);
     if (!rc) rc = owe_rows(m, s, position, error);
+    for (uint32_t i = 0; i < history_cnt(m); i++) {
+        m->history.tables[i].exists = s->tables[s->cnt + i].exists;
+        m->history.tables[i].is_whole = complete(&s->tables[s->cnt + i]);
+    }
+    position->history = mirror_history_found(m, position);
     if (rc || (position->there && !position->older)) return rc;
     rc = create_missing(m, s, error);
     return rc ? rc : alter_existing(m, s, error);
@@ -263,7 +280,8 @@ int mirror_adopt(struct dsdn_mirror *m, struct dsdn_mirror_position *position, s
 {
     struct survey s = {.cnt = DSDN_SCHEMA_OWN + m->tables.cnt};
     *position = (struct dsdn_mirror_position){.there = false};
-    s.tables = calloc(s.cnt, sizeof *s.tables);
+    s.all_cnt = s.cnt + history_cnt(m);
+    s.tables = calloc(s.all_cnt, sizeof *s.tables);
     if (!s.tables) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a list of %u tables", s.cnt);
     int rc = dsdn_postgres_begin(&m->server, error);
     if (!rc) rc = adopt(m, &s, position, error);

@@ -1,5 +1,7 @@
 #include "sinks/mirror/copy.h"
 
+#include <assert.h>
+
 /* PostgreSQL writes numbers with the highest byte first. */
 static uint8_t *store(uint8_t *out, uint64_t value, uint32_t width)
 {
@@ -61,6 +63,44 @@ void dsdn_copy_numeric(struct dsdn_text *t, uint64_t value)
     at = store(at, 0, 4); /* positive, nothing behind the point */
     while (cnt) at = store(at, digits[--cnt], 2);
     dsdn_text_put(t, bytes, (size_t)(at - bytes));
+}
+
+/* Zeros on both sides make whole digits of base 10,000, and the server strips those. */
+void dsdn_copy_decimal(struct dsdn_text *t, const char *digits, size_t len)
+{
+    const char *point = memchr(digits, '.', len);
+    const size_t whole = point ? (size_t)(point - digits) : len, scale = point ? len - whole - 1 : 0;
+    const size_t before = (whole + 3) / 4, cnt = before + (scale + 3) / 4;
+    char padded[48];
+    assert(whole && whole + scale <= 40);
+    memset(padded, '0', sizeof padded);
+    memcpy(padded + 4 * before - whole, digits, whole);
+    if (point) memcpy(padded + 4 * before, point + 1, scale);
+    put(t, 8 + 2 * cnt, 4);
+    put(t, cnt, 2);
+    put(t, before - 1, 2);
+    put(t, scale, 4); /* after the sign, which is 0 */
+    for (const char *d = padded; d < padded + 4 * cnt; d += 4)
+        put(t, (uint64_t)((d[0] - '0') * 1000 + (d[1] - '0') * 100 + (d[2] - '0') * 10 + d[3] - '0'), 2);
+}
+
+/* Microseconds since 2000. */
+void dsdn_copy_time(struct dsdn_text *t, uint64_t ms)
+{
+    dsdn_copy_int(t, ms < UINT64_C(9000000000000000) ? (ms - UINT64_C(946684800000)) * 1000 : INT64_MAX, 8);
+}
+
+void dsdn_copy_jsonb(struct dsdn_text *t, const char *json, size_t len)
+{
+    put(t, 1 + len, 4);
+    put(t, 1, 1); /* the version */
+    dsdn_text_put(t, json, len);
+}
+
+void dsdn_copy_hex(struct dsdn_text *t, const uint8_t *bytes, size_t len)
+{
+    put(t, 2 * len, 4);
+    for (size_t i = 0; i < len; i++) dsdn_text_format(t, "%02x", bytes[i]);
 }
 
 void dsdn_copy_bytes(struct dsdn_text *t, const void *bytes, size_t len)

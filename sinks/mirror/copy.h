@@ -23,6 +23,14 @@ void dsdn_copy_bool(struct dsdn_text *t, bool value);
 void dsdn_copy_int(struct dsdn_text *t, uint64_t value, uint32_t width);
 /* numeric: holds every 64-bit number. */
 void dsdn_copy_numeric(struct dsdn_text *t, uint64_t value);
+/* numeric, from at most 40 digits and perhaps a point. */
+void dsdn_copy_decimal(struct dsdn_text *t, const char *digits, size_t len);
+/* timestamptz, from Unix time; as at() of schema.h, infinity where it is beyond all dates. */
+void dsdn_copy_time(struct dsdn_text *t, uint64_t ms);
+/* jsonb, from a document without \u0000. */
+void dsdn_copy_jsonb(struct dsdn_text *t, const char *json, size_t len);
+/* text: the hex digits of any bytes. */
+void dsdn_copy_hex(struct dsdn_text *t, const uint8_t *bytes, size_t len);
 /* bytea, or text, which must be UTF-8 without zero bytes. */
 void dsdn_copy_bytes(struct dsdn_text *t, const void *bytes, size_t len);
 void dsdn_copy_string(struct dsdn_text *t, const char *string);

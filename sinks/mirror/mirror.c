@@ -9,8 +9,7 @@
 #include <stdlib.h>
 
 enum {
-    ROWS_MAX = 1 << 30,    /* bytes of a text; far below it is written out: */
-    ROWS_MUCH = 4 << 20,   /* rows about batches and events */
+    ROWS_MAX = 1 << 30,    /* bytes of a text; far below it is written out */
     CHANGES_MUCH = 1 << 17 /* rows that changed */
 };
 
@@ -51,6 +50,7 @@ int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirro
     m->server = (struct dsdn_postgres){.waiting = mirror_waiting, .self = m};
     struct dsdn_text *const texts[] = {&m->statement, &m->batches, &m->events, &m->rows};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_init(texts[i], ROWS_MAX, 0);
+    for (size_t i = 0; i < DSDN_HISTORY_TABLES; i++) dsdn_text_init(&m->history.tables[i].rows, ROWS_MAX, 0);
     rc = dsdn_mirror_describe(m, options->catalogue, error);
     if (rc) {
         dsdn_mirror_free(m);
@@ -69,6 +69,7 @@ void dsdn_mirror_free(struct dsdn_mirror *m)
     dsdn_text_free(&m->batches);
     dsdn_text_free(&m->events);
     dsdn_text_free(&m->rows);
+    for (size_t i = 0; i < DSDN_HISTORY_TABLES; i++) dsdn_text_free(&m->history.tables[i].rows);
     free(m->changes);
     free(m);
 }
@@ -78,6 +79,8 @@ void dsdn_mirror_close(struct dsdn_mirror *m)
     dsdn_postgres_close(&m->server);
     dsdn_text_clear(&m->batches);
     dsdn_text_clear(&m->events);
+    for (size_t i = 0; i < DSDN_HISTORY_TABLES; i++) dsdn_text_clear(&m->history.tables[i].rows);
+    m->history.plan = DSDN_HISTORY_END;
     m->change_cnt = 0;
     m->waits = m->whole = m->cut = false;
 }
@@ -126,7 +129,9 @@ int mirror_read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, 
         !dsdn_hex_decode(of, 32, genesis))
         return odd(m, error);
     p->events = of[65] == 't';
-    p->older = strcmp(of + 67, m->made) != 0;
+    const char *made = of + 67, *mark = made + strcspn(made, " ");
+    p->older = mark - made != 64 || memcmp(made, m->made, 64) != 0;
+    if (strlen(mark) == MARK_CAP - 1 && strspn(mark + 1, "0123456789abcdef") == MARK_CAP - 2) memcpy(p->mark, mark, MARK_CAP);
     if (dsdn_equal32(genesis, m->options.genesis)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_WRONG_GENESIS,
                      "the schema %.63s holds the network of genesis %.16s..: choose another one with --schema",
@@ -159,15 +164,21 @@ static int check_position(struct dsdn_mirror *m, bool may_be_ahead, struct dsdn_
     return dsdn_fail(error, DSDN_E_LOCKED, "another program wrote into the schema %.63s", m->options.schema);
 }
 
+int mirror_check_shape(struct dsdn_mirror *m, struct dsdn_error *error)
+{
+    char shape[SHAPE_MAX];
+    int rc = mirror_shape(m, shape, error);
+    if (rc || strcmp(shape, m->shape) == 0) return rc;
+    m->server.advice = "wait: the mirror checks them and continues";
+    return dsdn_fail(error, DSDN_E_AGAIN, "tables of the schema %.63s were altered or replaced", m->options.schema);
+}
+
 /* Commits only if the tables are still those that were adopted.  Here the transaction holds a lock on each table
  * that it wrote, so nobody can swap one between this check and the commit. */
 static int finish(struct dsdn_mirror *m, struct dsdn_error *error)
 {
-    char shape[SHAPE_MAX];
-    int rc = mirror_shape(m, shape, error);
-    if (rc || strcmp(shape, m->shape) == 0) return rc ? rc : dsdn_postgres_commit(&m->server, error);
-    m->server.advice = "wait: the mirror checks them and continues";
-    return dsdn_fail(error, DSDN_E_AGAIN, "tables of the schema %.63s were altered or replaced", m->options.schema);
+    int rc = mirror_check_shape(m, error);
+    return rc ? rc : dsdn_postgres_commit(&m->server, error);
 }
 
 int dsdn_mirror_check(struct dsdn_mirror *m, struct dsdn_error *error)
@@ -216,46 +227,54 @@ static int erase_from(struct dsdn_mirror *m, const char *name, struct dsdn_error
 
 /* From here on no other mirror writes; and none did since the position was read, nor a commit of ours whose
  * answer was lost. */
-static int begin(struct dsdn_mirror *m, struct dsdn_error *error)
+int mirror_lock(struct dsdn_mirror *m, struct dsdn_error *error)
 {
-    if (m->server.backend) return DSDN_OK;
     dsdn_text_clear(&m->statement);
     dsdn_text_format(&m->statement, "LOCK TABLE ");
     dsdn_schema_name(&m->statement, m->options.schema, "position");
     dsdn_text_format(&m->statement, " IN SHARE ROW EXCLUSIVE MODE");
     int rc = dsdn_postgres_begin(&m->server, error);
     if (!rc) rc = mirror_execute(m, error);
-    if (!rc) rc = check_position(m, false, error);
+    return rc ? rc : check_position(m, false, error);
+}
+
+static int begin(struct dsdn_mirror *m, struct dsdn_error *error)
+{
+    if (m->server.backend) return DSDN_OK;
+    int rc = mirror_lock(m, error);
     if (!rc && m->cut) rc = erase_from(m, "batch", error);
     if (!rc && m->cut) rc = erase_from(m, "event", error);
+    if (!rc) rc = mirror_history_prepare(m, error);
     m->cut = false;
     return rc;
 }
 
-static int write_facts(struct dsdn_mirror *m, struct dsdn_error *error)
+int mirror_write_facts(struct dsdn_mirror *m, struct dsdn_error *error)
 {
     int rc = begin(m, error);
-    if (!rc) rc = mirror_copy(m, DSDN_SCHEMA_BATCH, &m->batches, error);
-    return rc ? rc : mirror_copy(m, DSDN_SCHEMA_EVENT, &m->events, error);
+    if (!rc) rc = mirror_copy(m, &dsdn_schema_own[DSDN_SCHEMA_BATCH], &m->batches, error);
+    if (!rc) rc = mirror_copy(m, &dsdn_schema_own[DSDN_SCHEMA_EVENT], &m->events, error);
+    return rc ? rc : mirror_history_copy(m, error);
 }
 
 static int write_position(struct dsdn_mirror *m, const struct dsdn_sys_row_head *head, const uint8_t root[32],
                           struct dsdn_error *error)
 {
     const uint8_t *const hashes[] = {head->batch_hash, root, head->genesis};
-    char digits[3][65];
+    char digits[3][65], mark[MARK_CAP];
+    mirror_history_mark(m, mark);
     for (int i = 0; i < 3; i++) dsdn_hex_encode(hashes[i], 32, digits[i]);
     dsdn_text_clear(&m->statement);
     dsdn_text_format(&m->statement, "INSERT INTO ");
-    dsdn_schema_target(&m->statement, m->options.schema, DSDN_SCHEMA_POSITION);
+    dsdn_schema_target(&m->statement, m->options.schema, &dsdn_schema_own[DSDN_SCHEMA_POSITION]);
     dsdn_text_format(
         &m->statement,
-        " VALUES (0, %llu, '\\x%s', '\\x%s', '\\x%s', %llu, %s, '%s') ON CONFLICT (zero) DO UPDATE SET "
+        " VALUES (0, %llu, '\\x%s', '\\x%s', '\\x%s', %llu, %s, '%s%s') ON CONFLICT (zero) DO UPDATE SET "
         "(sequence, batch_hash, root, genesis, time_ms, events, made) = ROW(excluded.sequence, "
         "excluded.batch_hash, excluded.root, excluded.genesis, excluded.time_ms, excluded.events, "
         "excluded.made)",
         (unsigned long long)head->sequence, digits[0], digits[1], digits[2],
-        (unsigned long long)head->time_ms, m->options.events ? "true" : "false", m->made);
+        (unsigned long long)head->time_ms, m->options.events ? "true" : "false", m->made, mark);
     return mirror_execute(m, error);
 }
 
@@ -265,7 +284,8 @@ int dsdn_mirror_commit(struct dsdn_mirror *m, struct dsdn_engine *e, struct dsdn
     const struct dsdn_sys_row_head *head = dsdn_head(s);
     struct dsdn_roots roots;
     int rc = dsdn_engine_root(e, 2, &roots, error);
-    if (!rc) rc = write_facts(m, error);
+    if (!rc) rc = mirror_write_facts(m, error);
+    if (!rc) rc = mirror_history_finish(m, error);
     if (!rc) rc = mirror_write(m, s, error);
     if (!rc) rc = write_position(m, head, roots.state, error);
     if (!rc) rc = finish(m, error);
@@ -344,6 +364,7 @@ static int note_changes(struct dsdn_mirror *m, const struct dsdn_engine *e, stru
 int dsdn_mirror_batch(struct dsdn_mirror *m, const struct dsdn_engine *e, const struct dsdn_prepared *p,
                       struct dsdn_error *error)
 {
+    if (m->history.plan == DSDN_HISTORY_FILL && p->batch.header.sequence < m->begun) return DSDN_OK;
     put_batch(&m->batches, p);
     for (uint32_t b = 0; m->options.events && b < p->bundle_cnt; b++)
         for (uint32_t i = 0; i < p->bundles[b].op_cnt; i++)
@@ -352,7 +373,7 @@ int dsdn_mirror_batch(struct dsdn_mirror *m, const struct dsdn_engine *e, const 
     m->counts.batches++;
     m->counts.events += p->op_cnt;
     int rc = m->whole ? DSDN_OK : note_changes(m, e, error);
-    return !rc && m->batches.len + m->events.len > ROWS_MUCH ? write_facts(m, error) : rc;
+    return !rc && m->batches.len + m->events.len > ROWS_MUCH ? mirror_write_facts(m, error) : rc;
 }
 
 bool dsdn_mirror_due(const struct dsdn_mirror *m)

@@ -30,6 +30,8 @@ struct dsdn_mirror_wait {
     const char *advice; /* static; NULL: nothing is wrong, the server is working */
 };
 
+struct dsdn_mirror_history;
+
 struct dsdn_mirror_options {
     const struct dsdn_catalogue *catalogue; /* outlives the mirror, like the texts */
     const char *to;                         /* connection string (sinks/mirror/postgres.h) */
@@ -41,7 +43,18 @@ struct dsdn_mirror_options {
     void (*waiting)(void *self, const struct dsdn_mirror_wait *wait);
     void *self;
     const uint8_t *module; /* 32 bytes: the hash of the catalogue's module; NULL: it is linked in */
+    const struct dsdn_mirror_history *history; /* history.h; outlives the mirror.  NULL: it knows no such tables */
 };
+
+/* What the tables of history.h hold. */
+enum dsdn_history_found {
+    DSDN_HISTORY_ABSENT,      /* they do not exist */
+    DSDN_HISTORY_PARTIAL,     /* one is damaged, or nothing shows that they reach the position */
+    DSDN_HISTORY_OTHER_RULES, /* every batch, but written for another digest */
+    DSDN_HISTORY_COMPLETE
+};
+
+enum { MARK_CAP = 18 };
 
 /* Where the tables stand. */
 struct dsdn_mirror_position {
@@ -50,6 +63,8 @@ struct dsdn_mirror_position {
     bool events;      /* they have every event */
     uint64_t next;    /* batches below are in them */
     uint8_t hash[32]; /* of the newest of these; the genesis hash before batch 0 */
+    char mark[MARK_CAP]; /* a space and the start of the history's digest; "": none was written with the position */
+    enum dsdn_history_found history;
 };
 
 struct dsdn_mirror_counts {

@@ -2,11 +2,17 @@
 #ifndef DSDN_SINKS_MIRROR_PRIVATE_H
 #define DSDN_SINKS_MIRROR_PRIVATE_H
 
-#include "sinks/mirror/mirror.h"
+#include "sinks/mirror/history.h"
 #include "sinks/mirror/postgres.h"
 #include "sinks/mirror/schema.h"
 
 enum { SHAPE_MAX = 33 };
+enum { ROWS_MUCH = 4 << 20 }; /* bytes of rows about batches that wait in memory */
+
+struct history_table_state {
+    bool exists, is_whole; /* the latter: with its key and all its columns */
+    struct dsdn_text rows;
+};
 
 /* A row that batches touched since the last commit. */
 struct mirror_change {
@@ -31,12 +37,33 @@ struct dsdn_mirror {
     struct mirror_change *changes;
     size_t change_cnt, change_cap;
     struct dsdn_mirror_counts counts;
+    struct {
+        enum dsdn_history_plan plan;
+        struct history_table_state tables[DSDN_HISTORY_TABLES];
+    } history;
 };
 
 /* ---- mirror.c ---- */
 
 /* mirror_read_position: WRONG_GENESIS when it is of another network. */
 int mirror_read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, struct dsdn_error *error);
+
+/* mirror_lock opens a transaction in which no other mirror writes, and the position is where this one left it. */
+int mirror_lock(struct dsdn_mirror *m, struct dsdn_error *error);
+/* mirror_check_shape: AGAIN unless the tables are still those that were adopted. */
+int mirror_check_shape(struct dsdn_mirror *m, struct dsdn_error *error);
+/* mirror_write_facts sends the rows about batches that wait, in the transaction of the next commit. */
+int mirror_write_facts(struct dsdn_mirror *m, struct dsdn_error *error);
+
+/* ---- history.c ---- */
+
+/* The mark for the position of the next commit. */
+void mirror_history_mark(const struct dsdn_mirror *m, char mark[MARK_CAP]);
+enum dsdn_history_found mirror_history_found(const struct dsdn_mirror *m, const struct dsdn_mirror_position *p);
+/* At the start of a commit's transaction, for rows that wait, and at its end. */
+int mirror_history_prepare(struct dsdn_mirror *m, struct dsdn_error *error);
+int mirror_history_copy(struct dsdn_mirror *m, struct dsdn_error *error);
+int mirror_history_finish(struct dsdn_mirror *m, struct dsdn_error *error);
 
 /* ---- adopt.c ---- */
 
@@ -57,7 +84,7 @@ int mirror_waiting(void *self, uint64_t ms, struct dsdn_error *error);
  * transaction. */
 int mirror_write(struct dsdn_mirror *m, const struct dsdn_state *s, struct dsdn_error *error);
 /* mirror_copy copies the rows in `rows` into one of the mirror's own tables, and empties them. */
-int mirror_copy(struct dsdn_mirror *m, uint32_t own, struct dsdn_text *rows, struct dsdn_error *error);
+int mirror_copy(struct dsdn_mirror *m, const struct dsdn_schema_layout *table, struct dsdn_text *rows, struct dsdn_error *error);
 /* mirror_execute runs what stands in m->statement, which may be nothing. */
 int mirror_execute(struct dsdn_mirror *m, struct dsdn_error *error);
 

@@ -50,7 +50,7 @@ static const char *collation(const char *type)
 
 /* ---- tables ---- */
 
-static const struct dsdn_schema_layout own_tables[DSDN_SCHEMA_OWN] = {
+const struct dsdn_schema_layout dsdn_schema_own[DSDN_SCHEMA_OWN] = {
     [DSDN_SCHEMA_POSITION] =
         {"position",
          "One row, written together with all others: the state behind batch sequence - 1, and its root.",
@@ -84,7 +84,7 @@ static const struct dsdn_schema_layout own_tables[DSDN_SCHEMA_OWN] = {
 
 struct dsdn_schema_layout dsdn_schema_layout(const struct dsdn_mirror_tables *tables, uint32_t number)
 {
-    if (number < DSDN_SCHEMA_OWN) return own_tables[number];
+    if (number < DSDN_SCHEMA_OWN) return dsdn_schema_own[number];
     const struct dsdn_mirror_table *table = &tables->list[number - DSDN_SCHEMA_OWN];
     struct dsdn_schema_layout l = {
         .name = table->desc->name, .doc = table->desc->doc, .key_cnt = table->key_cnt, .column_cnt = table->column_cnt};
@@ -105,10 +105,10 @@ static void column_list(struct dsdn_text *t, const struct dsdn_schema_layout *ta
     put(t, ")");
 }
 
-void dsdn_schema_target(struct dsdn_text *t, const char *schema, uint32_t own)
+void dsdn_schema_target(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table)
 {
-    dsdn_schema_name(t, schema, own_tables[own].name);
-    column_list(t, &own_tables[own], own_tables[own].column_cnt);
+    dsdn_schema_name(t, schema, table->name);
+    column_list(t, table, table->column_cnt);
 }
 
 static void define(struct dsdn_text *t, const struct dsdn_schema_column *column)
@@ -168,7 +168,7 @@ static void fill_choice(struct dsdn_text *t, const char *schema, const struct ds
             memcpy(name, c->names[n].bytes, c->names[n].len);
             name[c->names[n].len] = 0;
             put(t, "INSERT INTO ");
-            dsdn_schema_target(t, schema, DSDN_SCHEMA_CHOICE);
+            dsdn_schema_target(t, schema, &dsdn_schema_own[DSDN_SCHEMA_CHOICE]);
             put(t, " VALUES (");
             quoted(t, table->desc->name, '\'');
             put(t, ", ");

@@ -18,6 +18,8 @@ struct dsdn_schema_layout {
     struct dsdn_schema_column columns[DSDN_MIRROR_COLUMNS]; /* those of the key first */
 };
 
+extern const struct dsdn_schema_layout dsdn_schema_own[DSDN_SCHEMA_OWN];
+
 /* dsdn_schema_layout describes one table; number < DSDN_SCHEMA_OWN + tables->cnt. */
 struct dsdn_schema_layout dsdn_schema_layout(const struct dsdn_mirror_tables *tables, uint32_t number);
 
@@ -32,9 +34,8 @@ void dsdn_schema_describe(struct dsdn_text *t, const char *schema, const struct 
 void dsdn_schema_function(struct dsdn_text *t, const char *schema);
 /* dsdn_schema_choices replaces the rows of `choice`. */
 void dsdn_schema_choices(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_tables *tables);
-/* dsdn_schema_target writes "schema"."name" (columns) of one of the mirror's own tables, for INSERT and COPY:
- * the user may have added columns. */
-void dsdn_schema_target(struct dsdn_text *t, const char *schema, uint32_t own);
+/* dsdn_schema_target writes "schema"."name" (columns) for INSERT and COPY: the user may have added columns. */
+void dsdn_schema_target(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table);
 
 /* Rows reach a table that has some by way of a temporary one, which is dropped with the transaction.  It has the
  * same columns, and `gone`. */

@@ -122,13 +122,10 @@ static void put_number(struct dsdn_text *t, const struct dsdn_mirror_column *c, 
 /* Events hold only text that PostgreSQL takes too; keys may be made of anything. */
 static void put_text(struct dsdn_text *t, const uint8_t *bytes, uint32_t len, uint32_t whole)
 {
-    char digits[2 * UINT8_MAX + 1];
-    if (dsdn_text_valid(bytes, len)) {
+    if (dsdn_text_valid(bytes, len))
         dsdn_copy_bytes(t, bytes, len);
-        return;
-    }
-    dsdn_hex_encode(bytes, whole, digits);
-    dsdn_copy_bytes(t, digits, 2 * (size_t)whole);
+    else
+        dsdn_copy_hex(t, bytes, whole);
 }
 
 static void put_key(struct dsdn_text *t, const struct dsdn_mirror_column *c, const uint8_t *p)

@@ -52,13 +52,13 @@ static int end_copy(struct dsdn_mirror *m, int rc, struct dsdn_error *error)
     return rc ? rc : dsdn_postgres_copied(&m->server, error);
 }
 
-int mirror_copy(struct dsdn_mirror *m, uint32_t own, struct dsdn_text *rows, struct dsdn_error *error)
+int mirror_copy(struct dsdn_mirror *m, const struct dsdn_schema_layout *table, struct dsdn_text *rows, struct dsdn_error *error)
 {
     int rc = dsdn_text_status(rows, error);
     if (rc || !rows->len) return rc;
     dsdn_text_clear(&m->statement);
     dsdn_text_format(&m->statement, "COPY ");
-    dsdn_schema_target(&m->statement, m->options.schema, own);
+    dsdn_schema_target(&m->statement, m->options.schema, table);
     dsdn_text_format(&m->statement, " FROM STDIN BINARY");
     rc = begin_copy(m, error);
     if (!rc) rc = put_rows(m, 0, error);

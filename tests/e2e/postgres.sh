@@ -71,7 +71,7 @@ same_tables() {
             ELSE format('%I::text', attname) END || format(' AS %I', attname), ', ' ORDER BY attnum)
         FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
         WHERE relnamespace = '$schema'::regnamespace AND relkind = 'r' AND attnum > 0 AND NOT attisdropped
-              AND relname NOT IN ('position', 'batch', 'event', 'choice') GROUP BY relname" >"$work/tables" || return 1
+              AND relname NOT IN ('position', 'batch', 'event', 'choice') AND relname !~ '^dsdn_(events|movements)' GROUP BY relname" >"$work/tables" || return 1
     [ "$(wc -l <"$work/tables")" -gt 25 ] || { echo "only some tables: $(cut -d'|' -f1 "$work/tables")"; return 1; }
     echo "BEGIN;" >"$work/compare.sql"
     while IFS='|' read -r table columns; do
@@ -88,4 +88,12 @@ END
     "$postgres_bin/psql" -XAtq -v ON_ERROR_STOP=1 -f "$work/compare.sql" >"$work/differ" 2>&1 && [ ! -s "$work/differ" ] && return
     head -5 "$work/differ"
     return 1
+}
+
+# same_history SCHEMA NAMES SOURCE [OPTION...]: the history is that of the source's SQLite export.  NAMES: "wind=0 solar=1".
+same_history() {
+    rm -f "$work/history.sqlite"
+    dsdn-replay export "${@:3}" --format sqlite -o "$work/history.sqlite" >"$work/exported" 2>&1 || [ $? = 6 ] || { cat "$work/exported"; return 1; }
+    # shellcheck disable=SC2086
+    PSQL=$postgres_bin/psql python3 "$tests_folder/e2e/same_history.py" "$work/history.sqlite" "$1" $2
 }

@@ -96,6 +96,7 @@ renewal=$sequence
 until_says LoanRenewed inspected
 stop inspect
 await mirrors "SELECT title FROM dsdn.loan, dsdn.renewer WHERE renewals = 1" A || fail "the mirror lacks the new column or table"
+mirrors "SELECT payload->>'title' FROM dsdn.dsdn_events WHERE type = 'LoanRenewed'" A || fail "the history lacks the new event"
 [ -z "${pid[mirror]:-}" ] || stop mirror
 send a BookLent C
 pass_time 22 a
@@ -141,6 +142,10 @@ for _ in new saved; do ends 0 dsdn-replay --verify "$ledger" --rules rules.txt -
 ends 0 dsdn-replay record "$ledger" -o all.dsdn
 for source in "$ledger" a all.dsdn; do has_loans "$loans" "$source"; done
 has_loans A:0:0 a --at "seq:$first"
+if [ -n "${pid[mirror]:-}" ]; then # the header in its genesis has expired
+    ends 0 dsdn-mirror --genesis genesis.json --ledger "$ledger" --data by-url --schema by_url --listen 127.0.0.1:0 --once
+    same_history by_url "" all.dsdn || fail "the history from the ledger's URL"
+fi
 ends 0 dsdn-replay why "$ledger" --table loan --key A
 says LoanRenewed
 stop a
@@ -230,4 +235,5 @@ ends 0 dsdn-replay query "${address[c]}" --table dsdn_rules --format ndjson
 is .number $'1\n3'
 await mirrors "SELECT count(*) || ' ' || sum(renewals) FROM forked.loan" "2 0" || fail "the mirror does not follow the other branch"
 mirrors "SELECT count(*) FROM forked.renewer" 0 || fail "the mirror keeps rows of the first branch"
+mirrors "SELECT count(*) FROM forked.dsdn_events WHERE type = 'LoanRenewed'" 0 || fail "the mirror keeps the history of the first branch"
 exit $failed

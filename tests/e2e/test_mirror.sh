@@ -5,7 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-needs postgres pgrep
+needs postgres pgrep python3
 kills=${DSDN_KILLS:-6}
 patience=${DSDN_PATIENCE:-120}
 docs=$(realpath "$(dirname "$0")/../../docs")
@@ -58,6 +58,8 @@ dsdn-replay inspect log.dsdn --format csv --quiet | tr -d '\r' | tail -n +2 | cu
 sql "SELECT concat_ws(',', sequence, bundle, event, type, coalesce(encode(author, 'hex'), 'authority'), outcome, coalesce(code, ''))
      FROM dsdn.event ORDER BY sequence, bundle, event" >found
 cmp -s events found || fail "events differ: $(diff events found | head -4)"
+
+same_history dsdn any log.dsdn || fail "the history is not that of the export"
 
 # The queries of the manual find something.
 awk '/^```sql$/ { n++; on = 1; next } /^```$/ { on = 0 } on { print > ("query." n) }' "$docs/reference/mirror.md"
@@ -127,6 +129,7 @@ wait_line line
 "$bin/log_fork" grows 6 || fail "log_fork"
 await reaches 17 || fail "the fourth branch does not come: $(tail -3 said)"
 [ "$(sql "SELECT count(*) FROM dsdn.event")" = "$(sql "SELECT event_count FROM dsdn.head")" ] || fail "events of two branches"
+same_history dsdn any grows || fail "the history of two branches"
 ends_with mirror TERM || fail "SIGTERM: exit $? ($(tail -3 said))"
 
 # ---- killed ----

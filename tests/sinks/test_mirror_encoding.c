@@ -47,6 +47,24 @@ static void test_numerics(void **unused)
     dsdn_text_free(&t);
 }
 
+static void test_cells_of_the_history(void **unused)
+{
+    struct dsdn_text t;
+    (void)unused;
+    dsdn_text_init(&t, 1024, 0);
+    dsdn_copy_decimal(&t, "12345.00007", 11);
+    expect_bytes(&t, "00000010 0004 0001 0000 0005 0001 0929 0000 1b58");
+    dsdn_copy_decimal(&t, "1000", 4);
+    expect_bytes(&t, "0000000a 0001 0000 0000 0000 03e8");
+    dsdn_copy_time(&t, 946684799999);
+    expect_bytes(&t, "00000008 fffffffffffffc18");
+    dsdn_copy_time(&t, UINT64_MAX);
+    expect_bytes(&t, "00000008 7fffffffffffffff");
+    dsdn_copy_jsonb(&t, "{}", 2);
+    expect_bytes(&t, "00000003 01 7b7d");
+    dsdn_text_free(&t);
+}
+
 static void test_keys(void **unused)
 {
     static const struct dsdn_view names[256] = {[1] = {(const uint8_t *)"On", 2}};
@@ -215,6 +233,7 @@ static void test_types_match_the_encoding(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_numerics),
+                                       cmocka_unit_test(test_cells_of_the_history),
                                        cmocka_unit_test(test_arrays),
                                        cmocka_unit_test(test_keys),
                                        cmocka_unit_test(test_names_are_quoted),

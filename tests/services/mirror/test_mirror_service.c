@@ -6,7 +6,7 @@
    --wrap=host_call --wrap=workers_post --wrap=dsdn_follow_store --wrap=dsdn_follow_engine
    --wrap=dsdn_checkpoint_nearest --wrap=mirror_nats_open --wrap=mirror_nats_tick --wrap=mirror_nats_done
    --wrap=mirror_nats_health --wrap=mirror_nats_figures --wrap=dsdn_answer_text --wrap=host_figures
-   --wrap=host_write_peers --wrap=_exit */
+   --wrap=host_write_peers --wrap=_exit --wrap=dsdn_mirror_history_begin --wrap=dsdn_mirror_history_row */
 /* When the mirror writes, where it resumes, and what it does after a failure: a real log, and tables in
  * memory. */
 #include "tests/support/fail_call.h"
@@ -33,6 +33,8 @@ static struct {
     struct dsdn_mirror_counts counts;
     uint8_t hashes[BATCHES][32];
     bool waits, due;
+    enum dsdn_history_plan plan;
+    unsigned history_events; /* since that plan */
     struct dsdn_error refusal; /* of every attempt to connect */
     char calls[256];
 } db;
@@ -106,6 +108,23 @@ INSTEAD(int, dsdn_mirror_batch,
     return called("batch", why);
 }
 
+INSTEAD(int, dsdn_mirror_history_begin, (struct dsdn_mirror * m, enum dsdn_history_plan plan, uint64_t *last_id, ERROR))
+{
+    (void)m, (void)why;
+    db.plan = plan;
+    *last_id = db.history_events = 0;
+    return DSDN_OK;
+}
+
+INSTEAD(int, dsdn_mirror_history_row,
+        (struct dsdn_mirror * m, uint32_t table, const struct dsdn_text *text, const struct dsdn_cell *cells, ERROR))
+{
+    (void)m, (void)text, (void)cells, (void)why;
+    assert_int_not_equal(db.plan, DSDN_HISTORY_END);
+    db.history_events += table == HISTORY_EVENTS;
+    return DSDN_OK;
+}
+
 INSTEAD(bool, dsdn_mirror_due, (const struct dsdn_mirror *m))
 {
     return (void)m, db.due;
@@ -124,6 +143,7 @@ INSTEAD(int, dsdn_mirror_commit, (struct dsdn_mirror * m, struct dsdn_engine *e,
     if (rc) return rc;
     db.position =
         (struct dsdn_mirror_position){.there = true, .events = options.events, .next = head->sequence};
+    db.position.history = db.plan == DSDN_HISTORY_END ? DSDN_HISTORY_ABSENT : DSDN_HISTORY_COMPLETE;
     memcpy(db.position.hash, head->batch_hash, 32);
     db.counts.next = head->sequence;
     db.counts.commits++;
@@ -280,7 +300,7 @@ SCENARIO(a_directory_is_polled_and_an_idle_database_checked_every_second)
         .next = 4, .time_ms = 5, .commits = 6, .rows = 7, .batches = 8, .events = 9};
     AFTER(0, "");
     assert_string_equal(fake_figures("tables"),
-                        "next=4 time_ms=5 commits+=6 rows+=7 batches+=8 events+=9 loads+=1");
+                        "next=4 time_ms=5 commits+=6 rows+=7 batches+=8 events+=9 loads+=1 history=1");
     assert_string_equal(fake_figures("stream"), "");
 }
 
@@ -354,6 +374,59 @@ SCENARIO(a_log_that_begins_after_the_tables_needs_its_checkpoint)
     assert_true(logged("at batch 2, and the log starts from a checkpoint at batch 3"));
 }
 
+SCENARIO(only_a_complete_history_is_continued)
+{
+    options.events = true;
+    start();
+    assert_true(db.plan == DSDN_HISTORY_FILL && db.history_events == 2);
+    for (enum dsdn_history_found found = DSDN_HISTORY_ABSENT; found < DSDN_HISTORY_COMPLETE; found++) {
+        db.position.history = found;
+        fake.host->generation++;
+        AFTER(0, "open load@2 batch batch commit");
+        assert_true(db.plan == DSDN_HISTORY_FILL && db.history_events == 2);
+    }
+    need(dsdn_store_cut(store, batches = 1, &error));
+    append(1, 2);
+    fake.host->generation++;
+    AFTER(0, "open load@1 batch commit");
+    assert_true(db.plan == DSDN_HISTORY_CONTINUE && db.history_events == 1);
+}
+
+/* Replaces the log by one that begins at a checkpoint once so many batches were added. */
+static void prune_log(unsigned added)
+{
+    mirror_disconnect((struct mirror *)fake.host);
+    append(added, 1);
+    start_follower();
+    checkpoint = follower.engine;
+    follower.engine = NULL;
+    struct dsdn_store_start from = {.sequence = batches, .event = batches};
+    memcpy(from.prev, net.nodes[chain[batches - 1]].hash, 32);
+    remove_log();
+    create_log(&from);
+    append(1, 1);
+}
+
+SCENARIO(a_history_ends_at_a_gap_in_the_log)
+{
+    options.events = true;
+    start();
+    prune_log(1);
+    AFTER(0, "open load@3 batch commit");
+    assert_true(db.plan == DSDN_HISTORY_END && logged("the log begins at batch 3, so there is no history"));
+    assert_non_null(strstr(fake_figures("tables"), "history=0"));
+}
+
+SCENARIO(a_history_outlasts_the_start_of_the_log)
+{
+    options.events = true;
+    start();
+    prune_log(0);
+    db.position.history = DSDN_HISTORY_OTHER_RULES;
+    AFTER(0, "open resume@2 batch commit");
+    assert_true(db.plan == DSDN_HISTORY_CONTINUE && db.history_events == 1);
+}
+
 SCENARIO(the_pause_doubles_up_to_30_seconds_and_starts_anew_after_a_success)
 {
     start();
@@ -418,7 +491,7 @@ SCENARIO(the_tables_follow_the_follower_once_they_have_reached_it)
 {
     options.log = NULL;
     assert_int_equal(fake.service->open(fake.host, &error), DSDN_E_USAGE);
-    options.host.da = "unused";
+    options.host.da = "http://unused";
     need(fake.service->open(fake.host, &error));
     start_follower();
     follow(1, true);
@@ -485,7 +558,7 @@ SCENARIO(any_failure_while_opening_is_returned)
     options.log = "";
     assert_int_equal(fake.service->open(fake.host, &error), DSDN_E_NOT_FOUND);
     options.log = NULL;
-    options.host.da = "unused";
+    options.host.da = "http://unused";
     for (unsigned call = 1; call <= 6; call++) {
         fail_call(call, DSDN_E_IO);
         assert_int_equal(fake.service->open(fake.host, &error), DSDN_E_IO);
@@ -657,7 +730,7 @@ SCENARIO(a_follower_on_another_branch_is_not_joined)
 
 SCENARIO(a_batch_that_is_applied_again_makes_it_find_its_place)
 {
-    options.log = NULL, options.host.da = "unused", fake.host->has_state = true;
+    options.log = NULL, options.host.da = "http://unused", fake.host->has_state = true;
     need(fake.service->open(fake.host, &error));
     append(2, 1);
     start_follower();
@@ -695,6 +768,9 @@ int main(void)
         cmocka_unit_test(the_position_decides_where_it_resumes),
         cmocka_unit_test(tables_of_another_branch_go_back_to_the_fork),
         cmocka_unit_test(a_log_that_begins_after_the_tables_needs_its_checkpoint),
+        cmocka_unit_test(only_a_complete_history_is_continued),
+        cmocka_unit_test(a_history_ends_at_a_gap_in_the_log),
+        cmocka_unit_test(a_history_outlasts_the_start_of_the_log),
         cmocka_unit_test(the_pause_doubles_up_to_30_seconds_and_starts_anew_after_a_success),
         cmocka_unit_test(only_some_failures_end_it),
         cmocka_unit_test(five_rollbacks_without_a_commit_end_it),
