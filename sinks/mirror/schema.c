@@ -87,7 +87,7 @@ struct dsdn_schema_layout dsdn_schema_layout(const struct dsdn_mirror_tables *ta
     if (number < DSDN_SCHEMA_OWN) return dsdn_schema_own[number];
     const struct dsdn_mirror_table *table = &tables->list[number - DSDN_SCHEMA_OWN];
     struct dsdn_schema_layout l = {
-        .name = table->desc->name, .doc = table->desc->doc, .key_cnt = table->key_cnt, .column_cnt = table->column_cnt};
+        .name = dsdn_mirror_table_name(table), .doc = table->desc->doc, .key_cnt = table->key_cnt, .column_cnt = table->column_cnt};
     for (uint32_t i = 0; i < l.column_cnt; i++) {
         const struct dsdn_mirror_column *c = &table->columns[i];
         l.columns[i] = (struct dsdn_schema_column){c->of->name, c->type, c->of->doc};
@@ -170,7 +170,7 @@ static void fill_choice(struct dsdn_text *t, const char *schema, const struct ds
             put(t, "INSERT INTO ");
             dsdn_schema_target(t, schema, &dsdn_schema_own[DSDN_SCHEMA_CHOICE]);
             put(t, " VALUES (");
-            quoted(t, table->desc->name, '\'');
+            quoted(t, dsdn_mirror_table_name(table), '\'');
             put(t, ", ");
             quoted(t, c->of->name, '\'');
             dsdn_text_format(t, ", %u, ", n);
@@ -206,7 +206,7 @@ void dsdn_schema_function(struct dsdn_text *t, const char *schema)
 /* A temporary table hides others of its name, from a user's trigger for example: hence the prefix. */
 static void stage(struct dsdn_text *t, const struct dsdn_mirror_table *table)
 {
-    dsdn_text_format(t, "pg_temp.\"dsdn_staged_%s\"", table->desc->name);
+    dsdn_text_format(t, "pg_temp.\"dsdn_staged_%s\"", dsdn_mirror_table_name(table));
 }
 
 static void copy(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_table *table, bool staged)
@@ -215,7 +215,7 @@ static void copy(struct dsdn_text *t, const char *schema, const struct dsdn_mirr
     if (staged)
         stage(t, table);
     else
-        dsdn_schema_name(t, schema, table->desc->name);
+        dsdn_schema_name(t, schema, dsdn_mirror_table_name(table));
     put(t, " (");
     columns(t, table, 0, table->column_cnt, "");
     put(t, staged ? ", gone) FROM STDIN BINARY" : ") FROM STDIN BINARY");
@@ -234,7 +234,7 @@ static void same_key(struct dsdn_text *t, const struct dsdn_mirror_table *table)
 static void merge(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_table *table)
 {
     put(t, "INSERT INTO ");
-    dsdn_schema_name(t, schema, table->desc->name);
+    dsdn_schema_name(t, schema, dsdn_mirror_table_name(table));
     put(t, " AS t (");
     columns(t, table, 0, table->column_cnt, "");
     put(t, ") SELECT ");
@@ -271,13 +271,13 @@ void dsdn_schema_table(struct dsdn_text *t, const char *schema, const struct dsd
         put(t, " ON COMMIT DROP AS SELECT ");
         columns(t, table, 0, table->column_cnt, "");
         put(t, ", false AS gone FROM ");
-        dsdn_schema_name(t, schema, table->desc->name);
+        dsdn_schema_name(t, schema, dsdn_mirror_table_name(table));
         put(t, " WITH NO DATA");
         break;
     case DSDN_SCHEMA_ERASE:
     case DSDN_SCHEMA_KEEP:
         put(t, "DELETE FROM ");
-        dsdn_schema_name(t, schema, table->desc->name);
+        dsdn_schema_name(t, schema, dsdn_mirror_table_name(table));
         put(t, step == DSDN_SCHEMA_ERASE ? " t USING " : " t WHERE NOT EXISTS (SELECT FROM ");
         stage(t, table);
         put(t, step == DSDN_SCHEMA_ERASE ? " s WHERE s.gone AND " : " s WHERE ");

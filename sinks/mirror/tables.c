@@ -2,6 +2,7 @@
 
 #include "log/choice.h"
 #include "sinks/mirror/copy.h"
+#include "sinks/mirror/schema.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,6 +58,9 @@ static int describe(struct dsdn_mirror_table *t, const struct dsdn_table_desc *c
                     struct dsdn_error *error)
 {
     int rc = DSDN_OK;
+    for (uint32_t own = 0; own < DSDN_SCHEMA_OWN; own++)
+        if (strcmp(t->desc->name, dsdn_schema_own[own].name) == 0)
+            (void)snprintf(t->qualified, sizeof t->qualified, "%.40s.%.8s", t->desc->role_name, t->desc->name);
     for (const struct dsdn_column *of = dsdn_table_columns(t->desc); !rc && of->name; of++) {
         if (t->column_cnt == DSDN_MIRROR_COLUMNS)
             return dsdn_fail(error, DSDN_E_USAGE, "table %s has too many columns", t->desc->name);

@@ -28,7 +28,13 @@ struct dsdn_mirror_table {
     const struct dsdn_table_desc *desc;
     struct dsdn_mirror_column columns[DSDN_MIRROR_COLUMNS]; /* those of the key first */
     uint32_t column_cnt, key_cnt;
+    char qualified[64]; /* ROLE.NAME, if one of the mirror's own tables has its name; otherwise "" */
 };
+
+static inline const char *dsdn_mirror_table_name(const struct dsdn_mirror_table *t)
+{
+    return *t->qualified ? t->qualified : t->desc->name;
+}
 
 struct dsdn_mirror_tables {
     struct dsdn_mirror_table *list; /* by table number */

@@ -95,7 +95,7 @@ static int write_all(struct dsdn_mirror *m, const struct dsdn_state *s, uint32_t
     bool any;
     dsdn_text_clear(&m->statement);
     dsdn_text_format(&m->statement, "SELECT 1 FROM ");
-    dsdn_schema_name(&m->statement, m->options.schema, m->tables.list[table].desc->name);
+    dsdn_schema_name(&m->statement, m->options.schema, dsdn_mirror_table_name(&m->tables.list[table]));
     dsdn_text_format(&m->statement, " LIMIT 1");
     int rc = dsdn_text_status(&m->statement, error);
     if (!rc) rc = dsdn_postgres_ask(&m->server, m->statement.bytes, ignored, sizeof ignored, &any, error);

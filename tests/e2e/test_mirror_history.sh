@@ -49,7 +49,7 @@ is "Issued Transferred expiry migration Retired" "SELECT string_agg(cause, ' ' O
 is "3|0" "SELECT count(*), count(id) FROM dsdn.dsdn_events LEFT JOIN dsdn.dsdn_movements USING (seq, bundle, event)
           WHERE type = 'Transferred' AND outcome <> 'OK'"
 is "solar wind solar wind|solar" "SELECT string_agg(payload->>'source', ' ' ORDER BY ordinal),
-    (SELECT source FROM dsdn.stock JOIN dsdn.dsdn_movements ON source = to_key) FROM dsdn.dsdn_events"
+    (SELECT source FROM dsdn.\"certificates.position\" JOIN dsdn.dsdn_movements ON source = to_key) FROM dsdn.dsdn_events"
 is "18446744073709551.615|18446744073709551615|'); DROP TABLE x; --\\" "SELECT amount, units, name FROM dsdn.dsdn_movements JOIN dsdn.account ON name = to_key
     ORDER BY amount DESC LIMIT 1"
 
@@ -142,7 +142,7 @@ refuses 2 "cannot read the ledger's URL" dsdn-mirror --genesis genesis.json --le
 upgrade() { # RULES
     catalogue=v$1.wasm
     start a "${private[@]}" --upgrade
-    ends 0 dsdn approve "$catalogue" --key approver.key --waive-notice --coordinator "${address[a]}" --api-token-file api.token
+    approve "$catalogue" "${address[a]}" --api-token-file api.token
     until_answers a ledger "\"protocol\":\"5.$1.0\""
 }
 sql "ALTER TABLE live.dsdn_events ADD seen text; UPDATE live.dsdn_events SET seen = 'yes'"

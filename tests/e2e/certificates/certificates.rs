@@ -6,7 +6,7 @@ ledger! {
     name: certificates,
     rules: 3,
     strict_since: 1,
-    tables: [Account, Movement, Stock],
+    tables: [Account, Movement, Position],
     events: [
         Issued => issue,
         Transferred => transfer,
@@ -18,7 +18,7 @@ ledger! {
         decimals: 3,
         balances: [
             HELD = Account.held,
-            STOCK = Stock.expired,
+            STOCK = Position.expired,
             POINTS = Movement.points, // rules 3
         ]
     },
@@ -30,7 +30,8 @@ enumeration! { Source { Wind, Solar } }
 table! { Account = 0x1E01 { key { name: Text<24> } columns { held: u64 } } }
 // Its name must not clash with the history. Rules 3 keep books of what earlier rules put here.
 table! { Movement = 0x1E02 { key { id: Bytes<4> } columns { points: u64 } } }
-table! { Stock = 0x1E03 { key { source: Source } columns { expired: u64 } } }
+// The mirror has a table of this name.
+table! { Position = 0x1E03 { key { source: Source } columns { expired: u64 } } }
 
 event! {
     Issued = 0x1E01 { to: Text<24>, units: u64, source: Source, expires_s: u32, tag: Bytes<4> }
@@ -42,7 +43,7 @@ event! {
     inserts { Account: 1 }
 }
 event! { Retired = 0x1E03 { from: Text<24>, units: u64 } since rules 2; } // rules 2
-deadline! { Expiry = 0x1E01 { name: Text<24>, source: Source } inserts { Stock: 1 } }
+deadline! { Expiry = 0x1E01 { name: Text<24>, source: Source } inserts { Position: 1 } }
 
 fn issue(c: &Context, e: Issued) -> Outcome {
     Account::update(e.to, |account| account.held += e.units);
@@ -75,6 +76,6 @@ fn reward(_: &Context) { take(Text::new("bea").unwrap(), 7); } // rules 2
 
 fn expire(_: &Context, due: Expiry) {
     Account::update(due.name, |account| account.held -= 1);
-    Stock::update(due.source, |stock| stock.expired += 1);
+    Position::update(due.source, |stock| stock.expired += 1);
     moved(HELD.of(due.name), STOCK.of(due.source), 1);
 }
