@@ -12,6 +12,13 @@
 
 enum { PAYLOAD_CELL = 12, FROM_KEY_CELL = 18, TO_KEY_CELL = 19 };
 
+uint32_t log_history_balances(const struct dsdn_catalogue *books)
+{
+    uint32_t cnt = 0;
+    while (books->bookkeeping && books->bookkeeping->balances[cnt].table) cnt++;
+    return cnt;
+}
+
 void log_history_init(struct log_history *h, log_history_writer *write, void *self)
 {
     *h = (struct log_history){.write = write, .self = self};

@@ -26,6 +26,10 @@ struct log_history {
     struct dsdn_text text, named;
 };
 
+/* The balances of a ledger's books.  Newer rules only append to them.  An engine that knows such a balance
+ * from the start also has the movements of its column under earlier rules. */
+uint32_t log_history_balances(const struct dsdn_catalogue *books);
+
 void log_history_init(struct log_history *h, log_history_writer *write, void *self);
 void log_history_free(struct log_history *h);
 

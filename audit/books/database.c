@@ -132,6 +132,17 @@ static int put_history(void *self, enum history_table table, const struct dsdn_t
     return database_row(table == HISTORY_EVENTS ? f->events : f->movements, text, cells, error);
 }
 
+/* Without the newest books, the movements would not add up to a balance that an upgrade has added to them. */
+static int opened(void *self, struct run *run, struct dsdn_error *error)
+{
+    const struct dsdn_catalogue *first = run->input.catalogue;
+    (void)self;
+    const int rc = input_learn_upgrades(&run->input, error);
+    if (!rc && log_history_balances(run->input.catalogue) == log_history_balances(first))
+        run->input.catalogue = first;
+    return rc;
+}
+
 static void entered(void *self, struct dsdn_engine *e)
 {
     struct audit_file *f = self;
@@ -223,7 +234,8 @@ int export_database(const struct audit_options *o, struct dsdn_error *error)
 {
     struct audit_options verifying = *o;
     struct audit_file f = {.options = o};
-    const struct run_hooks hooks = {.self = &f, .entered = entered, .batch = put_batch, .decided = decided};
+    const struct run_hooks hooks = {
+        .self = &f, .opened = opened, .entered = entered, .batch = put_batch, .decided = decided};
     enum format format;
     if (o->resume) return dsdn_fail(error, DSDN_E_USAGE, "--resume does not apply to a database");
     int rc = records_format("sqlite", o->output, o->force, &format, error);

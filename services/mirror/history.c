@@ -50,19 +50,11 @@ void mirror_history_init(struct mirror_history *h, struct dsdn_mirror **mirror)
     h->rows.by_name = true;
 }
 
-/* Newer rules only append to the list. */
-static uint32_t count_balances(const struct dsdn_catalogue *books)
-{
-    uint32_t cnt = 0;
-    while (books->bookkeeping && books->bookkeeping->balances[cnt].table) cnt++;
-    return cnt;
-}
-
 void mirror_history_set_rules(struct mirror_history *h, const struct dsdn_catalogue *books,
                               const uint8_t *module)
 {
     uint8_t rules[33] = {0};
-    h->balance_cnt = count_balances(books);
+    h->balance_cnt = log_history_balances(books);
     if (module) memcpy(rules, module, 32);
     rules[32] = (uint8_t)h->balance_cnt;
     dsdn_sha256(rules, sizeof rules, h->tables.digest);
@@ -70,5 +62,5 @@ void mirror_history_set_rules(struct mirror_history *h, const struct dsdn_catalo
 
 bool mirror_history_fits(const struct mirror_history *h, const struct dsdn_engine *e)
 {
-    return h->plan == DSDN_HISTORY_END || count_balances(dsdn_engine_books(e)) <= h->balance_cnt;
+    return h->plan == DSDN_HISTORY_END || log_history_balances(dsdn_engine_books(e)) <= h->balance_cnt;
 }
