@@ -255,9 +255,10 @@ END
 
 # approve MODULE URL [OPTION...]: a ledger's only approver lets it move to that module at once.
 approve() {
-    local module=("$1") key=(--key "${approver_key:-approver.key}")
-    [[ $1 == *.wasm ]] || module=(--catalogue "$1")
-    succeeds dsdn approve "${module[@]}" "${key[@]}" --waive-notice --yes --coordinator "$2" --timeout "$patience" "${@:3}"
+    local approved=("$1")
+    [[ $1 == *.wasm ]] || approved=(--catalogue "$1")
+    succeeds dsdn approve "${approved[@]}" --key "${approver_key:-approver.key}" --waive-notice --yes --coordinator "$2" \
+        --timeout "$patience" "${@:3}"
 }
 
 # Makes genesis.json, which names one approver, what release 0.5.0 would have written.

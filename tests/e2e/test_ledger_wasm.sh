@@ -45,6 +45,10 @@ sed -Ei 's/TicketGiven/Atomic/; s/TicketIssued/RulesPublished/; s/(TABLE\(0x1E01
 succeeds cmake --build author/build --target native
 ends 0 dsdn-replay fixture record author/stories/resale --catalogue author/build/tickets.so
 ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.so --expect-root "$root"
+sed -i 's/dsdn_rules/dsdn_approver_set/g' author/*.def author/*.c author/stories/resale/story.txt
+succeeds cmake --build author/build --target native
+ends 0 dsdn-replay fixture record author/stories/resale --catalogue author/build/tickets.so
+ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.so --expect-root "$root"
 
 sed -i 's/Adds members/Takes members in/' hall/events.def
 succeeds cmake --build build --target hall
