@@ -44,8 +44,9 @@ audit r v1.so --rules rules.txt
 vouches r
 check honest "${node[@]}"
 check lies "${node[@]}"
-check once r
-answers r metrics 'dsdn_ready 1' || fail "its metrics do not say that it is ready"
+check once "${node[@]}"
+await dsdn-replay answer evidence.json r --catalogue v1.so &>log || fail "its own proofs never reach the answer's block"
+until_answers r metrics 'dsdn_ready 1'
 ! file_has 'ability="post"' page || fail "it is expected to post"
 succeeds python3 -c 'import sys, urllib.request
 print(urllib.request.urlopen(sys.argv[1] + "/transactions?timeout=0", bytes(200)).read())' "${address[r]}"
