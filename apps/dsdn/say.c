@@ -88,7 +88,7 @@ static int parse_events(const struct options *o, const struct dsdn_genesis *gene
     if (genesis) {
         version = dsdn_genesis_version(&genesis->event);
         memcpy(d->genesis, genesis->hash, 32);
-        if (catalogue_of_genesis(genesis)->loaded) d->catalogue = catalogue_of_genesis(genesis);
+        if (!genesis->is_private && catalogue_of_genesis(genesis)->loaded) d->catalogue = catalogue_of_genesis(genesis);
     }
     if (d->catalogue->loaded) version = d->catalogue->version;
     if (own.protocol) version = own.protocol;
@@ -120,7 +120,10 @@ static int read_draft(const struct options *o, const uint8_t *author, struct dsd
     if (!o->genesis) return read_events(o, NULL, author, d, error);
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, o->genesis, error);
     if (rc) return rc;
-    rc = catalogue_check(&genesis, error);
+    if (!genesis.is_private)
+        rc = catalogue_check(&genesis, error);
+    else if (!catalogue_loaded(0))
+        rc = dsdn_fail(error, DSDN_E_CATALOGUE, "this ledger is private, so its genesis does not show the rules; pass the module with --catalogue");
     if (!rc) rc = read_events(o, &genesis, author, d, error);
     dsdn_genesis_free(&genesis);
     return rc;

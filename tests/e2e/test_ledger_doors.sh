@@ -245,8 +245,10 @@ ends 0 amid_blocks "${direct[@]}" --accept-publication --genesis genesis.json --
 blind=(--genesis genesis.json --catalogue quaggamark2.wasm --accept-publication)
 refuses 1 "next nonce is unknown" "${direct[@]}" "${blind[@]}"
 next=$(($(get b "nonce/$user" | jq .nonce) + 1))
-jq --arg genesis "$(get b ledger | jq -r .genesis)" --arg author "$user" --arg nonce $next \
-    '{$genesis, $author, $nonce, valid_until: "0", events: [.]}' event.json >draft.json && mv draft.json event.json
+draft=(dsdn draft event.json --genesis genesis.json --author "$user" --nonce "$next" -o draft.json)
+refuses 6 "pass the module with --catalogue" "${draft[@]}"
+ends 0 "${draft[@]}" --catalogue quaggamark2.wasm
+mv draft.json event.json
 refuses 6 "outcome cannot be read" "${direct[@]}" "${blind[@]}"
 until_tells b "nonce/$user" "\"nonce\":$next"
 markers blobs "$url"
