@@ -10,9 +10,10 @@
 #include "views/ledger_checks.h"
 #include "views/rule_changes.h"
 
+/* Native rules without a record have a zero hash.  Their code is the auditor's own, so they count as
+ * accepted. */
 struct change {
-    struct rule_change
-        is; /* with a zero hash for native rules without a record, which are the auditor's own */
+    struct rule_change is;
     const struct ledger_note *migration; /* borrowed; NULL: the run has not replayed it */
     size_t table_cnt;                    /* so many NOTE_MIGRATED_ROWS follow it */
 };
