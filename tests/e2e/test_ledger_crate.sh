@@ -102,6 +102,7 @@ refuses 6 "exactly one founder" "${init[@]}" --catalogue rules.wasm
 [ ! -e genesis.json ] || fail "a genesis that its rules refuse was written"
 succeeds rust_module plain.wasm <"$rust_template/src/lib.rs"
 refuses 1 "no genesis function" "${init[@]}" --catalogue plain.wasm --founder "$founder" --approver "$(dsdn key other.key)"
+rm approver.key # of the first attempt, which had no founder
 ends 0 "${init[@]}" --catalogue rules.wasm --founder "$founder"
 
 # The founder is also the approver.
