@@ -144,7 +144,7 @@ for source in "$ledger" a all.dsdn; do has_loans "$loans" "$source"; done
 has_loans A:0:0 a --at "seq:$first"
 if [ -n "${pid[mirror]:-}" ]; then # the header in its genesis has expired
     ends 0 dsdn-mirror --genesis genesis.json --ledger "$ledger" --data by-url --schema by_url --listen 127.0.0.1:0 --once
-    same_history by_url "" all.dsdn || fail "the history from the ledger's URL"
+    same_history by_url "" "$ledger" --to "seq:$(sql "SELECT sequence - 1 FROM by_url.position")" || fail "the history from the ledger's URL"
 fi
 ends 0 dsdn-replay why "$ledger" --table loan --key A
 says LoanRenewed

@@ -9,7 +9,7 @@ set -u
 . "$(dirname "$0")/rust_ledger.sh"
 # shellcheck source=tests/e2e/manual.sh
 . "$(dirname "$0")/manual.sh"
-needs postgres python3 jq
+needs postgres python3 curl jq
 [ -n "$rust" ] || skip "needs Rust's target wasm32-unknown-unknown"
 # shellcheck source=tests/e2e/notes/rig.sh
 . "$(dirname "$0")/notes/rig.sh" "$1"
@@ -157,7 +157,7 @@ upgrade 3 # keeps books of a column that already has points
 issue 4
 becomes 3 "SELECT sum(units) FROM live.dsdn_movements WHERE to_kind = 'movement.points'"
 stop mirror
-exported live "${address[a]}" --genesis genesis.json "${key[@]}"
+exported live "${address[a]}" --to "seq:$(sql "SELECT sequence - 1 FROM live.position")" --genesis genesis.json "${key[@]}"
 refuses 6 --reading-key dsdn-mirror --log mirror/log --schema local --listen 127.0.0.1:0
 once --log mirror/log --schema local "${key[@]}"
 has_issued local 16
@@ -167,6 +167,26 @@ refuses 1 "the namespace of --da differs" dsdn-mirror --genesis genesis.json --d
 refuses 1 "with --ledger URL" dsdn-mirror --log "${address[a]}" --listen 127.0.0.1:0
 succeeds dsdn-coordinator init --public --catalogue v1.wasm --network other --key other.key --da "$da" --token-file token.read -o other.json
 refuses 3 "another ledger" dsdn-mirror --genesis other.json --ledger "${address[a]}" --data other --schema other --listen 127.0.0.1:0
+
+# ---- the host is not trusted
+first=$(jq -r .payload.da_start genesis.json)
+mkdir -p copy/proofs
+for file in index.txt newest.step "proofs/$first"; do curl -sf "${address[a]}/$file" -o "copy/$file"; done
+port=$(free_port)
+python3 -m http.server --bind 127.0.0.1 --directory copy "$port" &>copy.log &
+pid[copy]=$!
+await fetch -f "http://127.0.0.1:$port/index.txt" >/dev/null || fail "the copy is not served"
+copy=(dsdn-mirror --genesis genesis.json --ledger "http://127.0.0.1:$port" "${key[@]}" --once --listen 127.0.0.1:0)
+pinned=$((first + 9))
+ends 0 "${copy[@]}" --data pinned --schema pinned --trusted-header "$pinned:$(header_hash "$pinned")"
+has_issued pinned 16
+refuses 3 "is not the trusted one" "${copy[@]}" --data false1 --schema false --trusted-header "$pinned:$(header_hash "$first")"
+mv copy/newest.step step
+refuses 2 "not that of a ledger's host" "${copy[@]}" --data false2 --schema false
+mv step copy/newest.step
+flip "copy/proofs/$first" $(($(grep -abo -m1 DSDE "copy/proofs/$first" | head -1 | cut -d: -f1) + 100)) # in the first batch
+refuses 3 "height " "${copy[@]}" --data false3 --schema false
+is "" "SELECT to_regnamespace('false')"
 stop a
 stop devnet
 
