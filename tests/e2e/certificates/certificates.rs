@@ -71,8 +71,13 @@ fn take(name: Text<24>, units: u64) {
     moved(HELD.of(name), OUTSIDE, units);
 }
 
+#[rustfmt::skip] // rules 2
 fn retire(_: &Context, e: Retired) -> Outcome { take(e.from, e.units); Ok(()) } // rules 2
-fn reward(_: &Context) { take(Text::new("bea").unwrap(), 7); } // rules 2
+
+#[allow(dead_code)]
+fn reward(_: &Context) {
+    take(Text::new("bea").unwrap(), 7);
+}
 
 fn expire(_: &Context, due: Expiry) {
     Account::update(due.name, |account| account.held -= 1);
