@@ -298,8 +298,17 @@ static int read_primary(struct follower *f, uint32_t wait_ms, struct dsdn_da_hei
     int rc = dsdn_da_next(f->da, wait_ms, height, answer, error);
     if (rc) return rc;
     rc = dsdn_height_open(&f->genesis, height, &f->opened, height, error);
-    if (rc == DSDN_E_INCOMPLETE) f->beyond_key = height->height;
+    if (rc != DSDN_E_INCOMPLETE) return rc;
+    f->beyond_key = (struct dsdn_da_head){height->height, height->time_ms};
     return rc;
+}
+
+/* That height may have been met while reading ahead, so the reader's last answer need not be about the key. */
+static bool reaches_key_end(struct follower *f, uint64_t want)
+{
+    struct dsdn_da_height height = {.height = want, .time_ms = f->beyond_key.time_ms};
+    f->is_past_key = want == f->beyond_key.height && dsdn_height_open(&f->genesis, &height, &f->opened, &height, &f->why);
+    return f->is_past_key;
 }
 
 /* The reader fetches ahead, so once it is at work it goes on until the follower wants another height than its next. */
@@ -399,11 +408,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         else if (!waiting)
             r.rc = next_height(f, want, wait_ms, &height, &r.answer, &r.why);
         if ((rc = r.rc)) {
-            if (f->beyond_key && want == f->beyond_key) {
-                f->is_past_key = true;
-                f->why = r.why;
-                break;
-            }
+            if (reaches_key_end(f, want)) break;
             bool failed = r.answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
             if (failed && !asks_for_help(f, &r) && !may_pass(rc)) {
                 if (error) *error = r.why;

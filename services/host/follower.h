@@ -89,7 +89,7 @@ struct follower {
     bool lent; /* a job is using the log, so it is not read for peers */
     struct height_cache *cache; /* a private ledger's heights are kept opened */
     struct dsdn_buffer opened;  /* the batches of the height that was read last */
-    uint64_t beyond_key;        /* a height that the reading key could not open; 0: none */
+    struct dsdn_da_head beyond_key; /* a height that the reading key could not open; zero: none */
     bool is_past_key;           /* that one is the next, so nothing more is read; `why` says so */
     bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */
     uint64_t synced_at;   /* the wanted height at the last sync */

@@ -5,6 +5,7 @@
 #include "services/ledger/ledger.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <sys/stat.h>
 
 enum { PROMISING_MS = 3'600'000, SIGNING_MS = 600'000 }; /* before the key's end */
@@ -120,12 +121,14 @@ void ledger_reading_key_status(const struct ledger *l, struct dsdn_text *t)
     dsdn_text_close(t, '}');
 }
 
+/* On a public ledger it is infinite, so that one set of alerts and dashboards fits every ledger. */
 void ledger_reading_key_metrics(const struct ledger *l, struct dsdn_text *t)
 {
-    if (!key_of(l)) return;
+    char seconds[sizeof "18446744073709551615"] = "+Inf";
+    if (key_of(l)) (void)snprintf(seconds, sizeof seconds, "%" PRIu64, left_ms(l) / 1000);
     dsdn_text_format(t,
                      "# TYPE dsdn_ledger_reading_key_seconds gauge\n"
                      "# HELP dsdn_ledger_reading_key_seconds Time until the end of this host's reading key\n"
-                     "dsdn_ledger_reading_key_seconds %" PRIu64 "\n",
-                     left_ms(l) / 1000);
+                     "dsdn_ledger_reading_key_seconds %s\n",
+                     seconds);
 }

@@ -136,7 +136,9 @@ void waiting_write_refusal(struct dsdn_text *t, const uint8_t id[32], const uint
 struct refusal waiting_refusal_of_server(const struct ledger *l)
 {
     const enum dsdn_publisher_state state = serve_publisher_state(&l->seq);
-    return (struct refusal){dsdn_publisher_state_name(state), dsdn_publisher_state_text(state), false};
+    const char *why = ledger_reading_key_signs(l) ? dsdn_publisher_state_text(state)
+                                                  : "this host's reading key has run out";
+    return (struct refusal){dsdn_publisher_state_name(state), why, false};
 }
 
 void waiting_begin_stamp(struct waiting_request *s, const char *type, const struct outcomes_view *v)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A private ledger's keys: `init`, `dsdn reading-key`, what its hosts refuse, and a recovery from Celestia.
+# A private ledger's keys: `init`, `dsdn reading-key`, what its hosts refuse, and a recovery from its day files.
 # The simulator has the faults and the end of a key.
 # Usage: test_ledger_private.sh BIN
 set -u
@@ -11,7 +11,9 @@ needs cc jq python3
 
 module 1
 catalogue=v1.so
-start_devnet --blocks every=150 --first-blocks 3
+start_devnet --age 8d --time-step 600000 --first-blocks 3 --blocks submit --keep-for 49h
+pass_time() { call devnet.CatchUp "[$(($1 * 86400))]" >/dev/null; } # DAYS_AGO
+pass_time 6
 
 # ---- the choice
 init=(dsdn-coordinator init --network notes --key a.key --da "$da" --token-file token.read)
@@ -22,7 +24,7 @@ refuses 1 "either \`init --private\`" dsdn-coordinator serve --catalogue v1.so -
 touch taken.json
 refuses 2 "never overwritten" "${init[@]}" --catalogue v1.so -o taken.json --private
 [ ! -e reading.key ] && [ ! -e host-reading.key ] || fail "a failed init has left reading keys"
-ends 0 "${init[@]}" --catalogue v1.so -o genesis.json --private
+ends 0 "${init[@]}" --catalogue v1.so -o genesis.json --private --parameter attest_every=2 --parameter fork_window=2
 says "move it off this host" err
 [ "$(stat -c %a reading.key host-reading.key api.token | sort -u)" = 600 ] || fail "others can read a secret"
 cp reading.key master.key
@@ -40,7 +42,7 @@ after() { date -u -d "$first + $1 days" +%F; }
 ends 0 dsdn reading-key reading.key --until "$(after 30)" -o short.key
 ends 0 dsdn reading-key host-reading.key --until "$(after 30)" -o same.key
 cmp short.key same.key || fail "two keys give different ones for the same day"
-ends 0 dsdn reading-key reading.key --until "$(after 402)" -o long.key
+ends 0 dsdn reading-key reading.key --until "$(after 408)" -o long.key
 refuses 1 "ends on $(after 30)" dsdn reading-key short.key --until "$(after 31)" -o later.key
 refuses 1 "begins on $first" dsdn reading-key short.key --until 2020-01-01 -o earlier.key
 refuses 1 "--until" dsdn reading-key short.key --until "${first}T12:00" -o noon.key
@@ -82,19 +84,44 @@ write a 2
 until_answers a status '"reading_key":{"state":"VALID"'
 ! file_has "the reading key ends" a.log || fail "a renewed key still gives a warning"
 
-# ---- the host is lost, and the standby has nothing but its keys
-stop a -KILL
-start_with b host-reading.key --take-over 1
-until_answers b ledger '"epoch":1'
-write b 3
-until_answers b rows/note '"number":3'
-[ "$(jq '.rows | length' page)" = 3 ] || fail "the new sequencer lacks rows: $(cat page)"
-
 # ---- an auditor, who has no token
-audit=(dsdn-replay --verify --genesis genesis.json --catalogue v1.so)
-for source in "${address[b]}" "$da" b; do
-    DA_AUTH_TOKEN=$(cat token.read) ends 0 "${audit[@]}" "$source" --reading-key short.key
+needs_key() { # SOURCE OPTION...
+    local audit=(dsdn-replay --verify --genesis genesis.json --catalogue v1.so "$@")
+    DA_AUTH_TOKEN=$(cat token.read) ends 0 "${audit[@]}" --reading-key short.key
     says canonical
-    DA_AUTH_TOKEN=$(cat token.read) refuses 6 "pass its key with --reading-key" "${audit[@]}" "$source"
+    DA_AUTH_TOKEN=$(cat token.read) refuses 6 "pass its key with --reading-key" "${audit[@]}"
+}
+needs_key "$da" --to seq:1 # before Celestia prunes; its blocks are days old, so the audit must name an end
+
+# ---- its days are public, and have no checkpoint
+has_days() { [ "$(api_token='' fetch "${address[a]}/index.txt" | wc -l)" -gt "$1" ]; }
+for ago in 5 4 3 2; do
+    pass_time $ago
+    await has_days $((5 - ago)) || fail "no day is written"
+    write a $((8 - ago))
 done
+pass_time 1
+await has_days 4 || fail "no day is written"
+stop a -KILL
+compgen -G 'a/log/checkpoints/*' >/dev/null || fail "the sequencer has no checkpoint that it could publish"
+! compgen -G 'a/days/*checkpoint*' || fail "a checkpoint is published"
+! grep -r secret a/days || fail "the days have plain rows"
+
+# ---- the host is lost, and Celestia has pruned.  A key that has ended reads up to its end, and begins no takeover.
+cp -r a/days days-copy
+rm -r a a.key
+ends 0 dsdn reading-key reading.key --until "$(after 2)" -o ended.key
+address[b]=http://127.0.0.1:$(free_port)
+coordinate b --api-token-file api.token --reading-key ended.key --history-from days-copy --take-over 1 >b.out 2>b.log &
+pid[b]=$!
+until_says "the reading key ends on $(after 2), so it cannot open" b.log
+until_answers b ready READING_KEY
+! file_has "taking over" b.log || fail "a host has taken over after its key's end"
+stop b
+start_with b host-reading.key --history-from days-copy --take-over 1
+until_answers b ledger '"epoch":1'
+write b 7
+until_answers b rows/note '"number":7'
+[ "$(jq '.rows | length' page)" = 7 ] || fail "the new sequencer lacks rows: $(cat page)"
+for source in "${address[b]}" b; do needs_key "$source"; done
 echo "a private ledger's keys work"
