@@ -22,6 +22,7 @@ foreach(bench bench-contestant bench-stages bench-core bench-memory bench-signat
 endforeach()
 
 add_executable(bench-wire wire.c)
+add_executable(bench-sealing sealing.c)
 add_executable(bench-s3-fill s3_fill.c)
 target_link_libraries(bench-s3-fill PRIVATE PkgConfig::SODIUM)
 

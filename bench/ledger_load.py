@@ -31,7 +31,9 @@ FLOODS = {
 
 class Sequencer:
     def __init__(self, url: str, pid: str) -> None:
-        self.url, self.process, self.ledger = url, Path("/proc", pid), connect(url)
+        token = Path("api.token").read_text().strip() if Path("api.token").exists() else None
+        self.url, self.process, self.ledger = url, Path("/proc", pid), connect(url, token=token)
+        self.headers = {"Authorization": f"Bearer {token}"} if token else {}
         self.prefix = b"\x0ddsdn/bundle/1" + bytes.fromhex(self.ledger.schema["genesis"])
 
     def frame(self, event: dict[str, Any]) -> bytes:
@@ -41,14 +43,17 @@ class Sequencer:
         terms = struct.pack("<B32sQQHI", 1, bytes.fromhex(key.public_key), nonce, 0, 1, len(frame))
         return b"\1" + terms + key.sign(hashlib.sha256(self.prefix + terms + frame).digest()) + frame
 
+    def request(self, path: str, body: bytes | None = None) -> Any:
+        return urllib.request.urlopen(urllib.request.Request(self.url + path, body, self.headers), timeout=DRAIN_S)
+
     def call(self, path: str, body: bytes | None = None) -> Any:
         try:
-            return json.load(urllib.request.urlopen(self.url + path, body, DRAIN_S))
+            return json.load(self.request(path, body))
         except urllib.error.HTTPError as refusal:
             return json.load(refusal)
 
     def metric(self, name: str) -> int:
-        lines = urllib.request.urlopen(self.url + "/metrics").read().decode().splitlines()
+        lines = self.request("/metrics").read().decode().splitlines()
         return next(int(line.split()[1]) for line in lines if line.startswith(f"dsdn_{name} "))
 
     def applied(self) -> int:

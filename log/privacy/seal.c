@@ -13,9 +13,9 @@ static void hash_two(const char *tag, const uint8_t head[32], struct dsdn_view r
     dsdn_sha256_final(&hash, out);
 }
 
-struct seal_keys dsdn_seal_keys(const uint8_t scope[32], const uint8_t secret[32])
+struct seal_keys dsdn_seal_keys(const uint8_t scope[32], const uint8_t secret[32], size_t hashed_max)
 {
-    struct seal_keys keys;
+    struct seal_keys keys = {.hashed_max = hashed_max};
     hash_two("dsdn/reading-cipher/1", scope, (struct dsdn_view){secret, 32}, keys.cipher);
     hash_two("dsdn/reading-nonce-key/1", scope, (struct dsdn_view){secret, 32}, keys.nonce);
     return keys;
@@ -25,6 +25,7 @@ struct seal_keys dsdn_seal_keys(const uint8_t scope[32], const uint8_t secret[32
 static void make_nonce(const struct seal_keys *keys, struct dsdn_view plain, uint8_t nonce[SEAL_NONCE])
 {
     uint8_t hash[32];
+    if (plain.len > keys->hashed_max) plain.len = keys->hashed_max;
     hash_two("dsdn/reading-nonce/1", keys->nonce, plain, hash);
     memcpy(nonce, hash, SEAL_NONCE);
 }

@@ -3,8 +3,7 @@
  *     clear[clear_len]    nonce[24]    ciphertext    tag[16]
  *
  * The clear bytes are the associated data.  The nonce is a keyed hash of the plain bytes, and the reader
- * checks it.  So equal bytes are sealed alike, others never share a nonce, and only one form of them opens.
- */
+ * checks it.  So equal bytes are sealed alike, and others never share a nonce. */
 #ifndef DSDN_LOG_PRIVACY_SEAL_H
 #define DSDN_LOG_PRIVACY_SEAL_H
 
@@ -14,10 +13,11 @@ enum { SEAL_NONCE = 24, SEAL_TAG = 16, SEAL_OVERHEAD = SEAL_NONCE + SEAL_TAG };
 
 struct seal_keys {
     uint8_t cipher[32], nonce[32];
+    size_t hashed_max; /* the nonce takes only so many plain bytes, which must commit to the rest */
 };
 
 /* The scope is public, and keeps ledgers with the same secret apart. */
-struct seal_keys dsdn_seal_keys(const uint8_t scope[32], const uint8_t secret[32]);
+struct seal_keys dsdn_seal_keys(const uint8_t scope[32], const uint8_t secret[32], size_t hashed_max);
 
 /* `out` begins with the clear bytes, and has room for SEAL_OVERHEAD + plain.len more. */
 void dsdn_seal(struct seal_keys keys, struct dsdn_view plain, uint8_t *out, size_t clear_len);

@@ -2,6 +2,9 @@
  *
  *     0 magic "DSDE"    4 genesis[32]    36 day u32    40 nonce[24]    64 the signed batch, encrypted tag[16]
  *
+ * The nonce takes the header and the signature, and through the header's hash the body.  A reader checks that
+ * hash anyway, and a second pass would nearly double what privacy costs an audit.
+ *
  * Anybody can post a blob with any day.  One whose day is too late for its block could hold no batch that
  * counts (fork_choice.h).  So every reader passes it by, whether or not its key has that day. */
 #include "log/privacy/chain.h"
@@ -25,7 +28,21 @@ bool dsdn_blob_is_batch(struct dsdn_view blob)
 static struct seal_keys keys_of(const struct dsdn_genesis *genesis, uint32_t day)
 {
     const struct dsdn_reading_key *key = genesis->reading_key;
-    return dsdn_seal_keys(genesis->hash, key->secrets[day - key->days.first]);
+    return dsdn_seal_keys(genesis->hash, key->secrets[day - key->days.first], DSDN_BATCH_FIXED_LEN);
+}
+
+/* Two bodies under one header would share a nonce. */
+static int decode_whole(struct dsdn_view bytes, struct dsdn_header *header, struct dsdn_error *error)
+{
+    struct dsdn_batch batch;
+    uint8_t hash[32];
+    const int rc = dsdn_batch_decode(bytes.bytes, bytes.len, &batch, error);
+    if (rc) return rc;
+    *header = batch.header;
+    dsdn_body_hash(batch.body, header->body_len, hash);
+    if (dsdn_equal32(hash, header->body_hash)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_BODY_HASH,
+                     "a batch whose body does not match its header cannot be sealed");
 }
 
 int dsdn_batch_seal(const struct dsdn_genesis *genesis, struct dsdn_view batch, struct dsdn_buffer *out,
@@ -37,7 +54,7 @@ int dsdn_batch_seal(const struct dsdn_genesis *genesis, struct dsdn_view batch, 
     char last[DSDN_READING_DATE];
     if (!key)
         return dsdn_fail(error, DSDN_E_USAGE, "sealing a batch needs the reading key of a private ledger");
-    int rc = dsdn_header_decode(batch.bytes, batch.len, &header, error);
+    int rc = decode_whole(batch, &header, error);
     if (rc) return rc;
     const uint64_t day = header.time_ms / DSDN_DAY_MS;
     if (day < key->days.first || day > key->days.last)

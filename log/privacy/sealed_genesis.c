@@ -32,7 +32,7 @@ static bool has_only_a_sequencer(const struct dsdn_ev_genesis_declared *g)
 
 static struct seal_keys keys_of(const struct dsdn_reading_key *key)
 {
-    return dsdn_seal_keys(key->commitment, key->genesis_cipher);
+    return dsdn_seal_keys(key->commitment, key->genesis_cipher, SIZE_MAX);
 }
 
 static int open_with(struct dsdn_genesis *genesis, const struct dsdn_reading_key *key,

@@ -67,9 +67,10 @@ static struct batch batch_at(uint64_t time_ms)
 {
     struct batch b = {};
     const uint32_t body_len = sizeof b.bytes - DSDN_BATCH_FIXED_LEN;
-    dsdn_header_encode(&(struct dsdn_header){.time_ms = time_ms, .bundle_count = 1, .body_len = body_len},
-                       b.bytes);
+    struct dsdn_header header = {.time_ms = time_ms, .bundle_count = 1, .body_len = body_len};
     memcpy(b.bytes + DSDN_BATCH_FIXED_LEN, "MARKER", sizeof "MARKER");
+    dsdn_body_hash(b.bytes + DSDN_BATCH_FIXED_LEN, body_len, header.body_hash);
+    dsdn_header_encode(&header, b.bytes);
     return b;
 }
 
@@ -114,7 +115,7 @@ static struct blob sealed_by_hand(uint64_t time_ms, uint32_t day, uint8_t flip)
         dsdn_tagged("dsdn/reading-key/1", secret, 32, secret);
     hash_two("dsdn/reading-cipher/1", genesis.hash, secret, 32, cipher);
     hash_two("dsdn/reading-nonce-key/1", genesis.hash, secret, 32, nonce);
-    hash_two("dsdn/reading-nonce/1", nonce, b.bytes, sizeof b, nonce);
+    hash_two("dsdn/reading-nonce/1", nonce, b.bytes, DSDN_BATCH_FIXED_LEN, nonce);
     nonce[0] ^= flip;
     memcpy(blob.bytes + 4, genesis.hash, 32);
     dsdn_store32(blob.bytes + 36, day);
@@ -199,6 +200,21 @@ static void a_blob_is_what_the_format_says(void **)
     const struct blob expected = sealed_by_hand(time_ms, FIRST + 3, 0);
     assert_memory_equal(blob.bytes, expected.bytes, sizeof blob);
     assert_null(memmem(blob.bytes, sizeof blob, "MARKER", 6));
+}
+
+/* The nonce does not take the body, so another body under the same header would use it twice. */
+static void a_batch_with_another_body_is_not_sealed(void **)
+{
+    struct dsdn_genesis genesis = genesis_with(key_until(FIRST));
+    struct batch b = batch_at(start_of(FIRST));
+    struct dsdn_buffer out = {};
+    b.bytes[sizeof b - 1] ^= 1;
+    assert_int_equal(dsdn_batch_seal(&genesis, (struct dsdn_view){b.bytes, sizeof b}, &out, &error),
+                     DSDN_E_BODY_HASH);
+    assert_int_equal(dsdn_batch_seal(&genesis, (struct dsdn_view){b.bytes, sizeof b - 1}, &out, &error),
+                     DSDN_E_TRUNCATED);
+    assert_int_equal(out.len, 0);
+    dsdn_genesis_free(&genesis);
 }
 
 static void a_height_keeps_its_order_and_its_forced_transactions(void **)
@@ -344,6 +360,7 @@ int main(void)
         cmocka_unit_test(a_key_must_fit_the_log),
         cmocka_unit_test(a_damaged_genesis_does_not_open),
         cmocka_unit_test(a_blob_is_what_the_format_says),
+        cmocka_unit_test(a_batch_with_another_body_is_not_sealed),
         cmocka_unit_test(a_height_keeps_its_order_and_its_forced_transactions),
         cmocka_unit_test(a_batch_counts_only_under_its_own_day_and_nonce),
         cmocka_unit_test(no_change_of_a_blob_counts_or_stops_a_reader),

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from wire import sodium, tagged
 
 DAY_MS = 86_400_000
+SIGNED_HEADER_LEN = 289
 PRIVATE = 4  # a bit of version_patch
 
 
@@ -18,8 +19,8 @@ def date_of_day(day: int) -> str:
     return time.strftime("%Y-%m-%d", time.gmtime(day * DAY_MS // 1000))
 
 
-def seal(scope: bytes, secret: bytes, clear: bytes, plain: bytes) -> bytes:
-    nonce = tagged("dsdn/reading-nonce/1", tagged("dsdn/reading-nonce-key/1", scope + secret) + plain)[:24]
+def seal(scope: bytes, secret: bytes, clear: bytes, plain: bytes, hashed: bytes) -> bytes:
+    nonce = tagged("dsdn/reading-nonce/1", tagged("dsdn/reading-nonce-key/1", scope + secret) + hashed)[:24]
     out, length = ctypes.create_string_buffer(len(plain) + 16), ctypes.c_ulonglong
     cipher = tagged("dsdn/reading-cipher/1", scope + secret)
     sodium.crypto_aead_xchacha20poly1305_ietf_encrypt(out, None, plain, length(len(plain)), clear, length(len(clear)), None, nonce, cipher)
@@ -55,11 +56,11 @@ class ReadingKey(NamedTuple):
     def seal_genesis(self, payload: dict[str, Any]) -> dict[str, Any]:
         profile = bytes.fromhex(payload["profile"])
         clear = b"catalogue:(private)\0" + self.commitment + struct.pack("<I", len(profile) + 40)
-        sealed = seal(self.commitment, self.of_first_day("dsdn/reading-genesis/1"), clear, profile)
+        sealed = seal(self.commitment, self.of_first_day("dsdn/reading-genesis/1"), clear, profile, profile)
         return {**payload, "profile": sealed.hex(), "version_patch": payload["version_patch"] | PRIVATE}
 
     def seal_batch(self, network: bytes, day: int, batch: bytes) -> bytes:
-        return seal(network, self.until(day).secret, blob_head(network, day), batch)
+        return seal(network, self.until(day).secret, blob_head(network, day), batch, batch[:SIGNED_HEADER_LEN])
 
 
 def blob_head(network: bytes, day: int) -> bytes:
