@@ -1,4 +1,5 @@
 /* storm.c: a ledger under faults (docs/contributing/simulator.md#a-ledger). */
+#include "log/reading_key.h"
 #include "services/ledger/ledger.h"
 #include "tests/simulator/ledger/payers.h"
 #include "tests/simulator/platform/private.h"
@@ -45,8 +46,10 @@ static struct {
         bool is_held_down; /* its service manager does not start it */
         bool may_exit;     /* a sync has failed, or will */
         bool is_broke, has_hanging_posts;
+        char reading_key[32];
     } hosts[HOSTS_MAX];
     bool gives_promises;
+    bool has_sealed[2];              /* a batch of the day before midnight, and one of the next */
     uint64_t outage_from, outage_to; /* a by_height between these may be missed */
 } world;
 
@@ -118,28 +121,61 @@ static void demand_promises(void)
         DEMAND(payers.promise_cnt > before, 10 * MINUTE, "no preconfirmation was given");
 }
 
-static void on_post(struct machine *from, const struct dsdn_view *, uint32_t, struct celestia_fate *fate)
+/* A stranger follows each sealed batch with a copy that names another day. */
+static void check_sealed(struct dsdn_view blob)
+{
+    enum { AT_DAY = 36 };
+    static const uint32_t midnight = SIM_EPOCH_MS / DSDN_DAY_MS;
+    static const uint32_t other_days[] = {0, midnight - 1, midnight, midnight + 1, UINT32_MAX};
+    SIM_CHECK(!dsdn_blob_is_batch(blob), "a batch of a private ledger is posted in plain");
+    if (memcmp(blob.bytes, "DSDE", 4) != 0) return;
+    world.has_sealed[dsdn_load32(blob.bytes + AT_DAY) >= midnight] = true;
+    uint8_t *copy = sim_duplicate(blob.bytes, blob.len);
+    dsdn_store32(copy + AT_DAY, other_days[sim_random(sizeof other_days / sizeof *other_days)]);
+    if (memcmp(copy, blob.bytes, blob.len) != 0)
+        celestia_post(network.ns, (struct dsdn_view){copy, blob.len});
+    free(copy);
+}
+
+static void on_post(struct machine *from, const struct dsdn_view *blobs, uint32_t cnt,
+                    struct celestia_fate *fate)
 {
     const uint32_t host = from != network.daemons[0]->machine;
+    for (uint32_t i = 0; network.plan.is_private && i < cnt; i++) check_sealed(blobs[i]);
     fate->refused |= world.hosts[host].is_broke;
     fate->lost |= world.hosts[host].has_hanging_posts;
 }
 
-static void begin(uint64_t seed, uint32_t host_cnt, const char *parameters)
+static void create(uint64_t seed, uint32_t host_cnt, struct network_plan plan)
 {
     memset(&world, 0, sizeof world);
-    network_create(seed, (struct network_plan){
-                             .ledger = payments_register(), .users = PAYERS, .parameters = parameters});
+    plan.ledger = payments_register();
+    plan.users = PAYERS;
+    network_create(seed, plan);
     celestia.on_post = on_post;
     world.gives_promises = host_cnt > 1 || sim_chance(50);
     if (host_cnt > 1)
         pair_hosts();
     else
         network.coordinator->options.coordinator.preconfirm_alone = world.gives_promises;
-    for (uint32_t i = 0; i < host_cnt; i++) daemon_start(network.daemons[i]);
+}
+
+static void start(void)
+{
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) daemon_start(network.daemons[i]);
     DEMAND(sequencer(), MINUTE, "the sequencer did not start");
     payers_start();
     demand_promises();
+}
+
+/* Two seeds in five are private, and begin 20 to 80 seconds before midnight. */
+static void begin(uint64_t seed, uint32_t host_cnt, const char *parameters)
+{
+    const bool is_private = seed % 5 >= 3;
+    const uint64_t early_ms = is_private ? (20 + (seed * 17 % 61)) * SECOND : 0;
+    create(seed, host_cnt,
+           (struct network_plan){.parameters = parameters, .is_private = is_private, .early_ms = early_ms});
+    start();
 }
 
 /* ---- progress ---- */
@@ -400,6 +436,7 @@ SCENARIO(ledger_faults, 32)
         lose_nodes((enum victims)sim_random(VICTIM_BOTH + 1), any_dead_node(), 5 * MINUTE);
     demand_promises();
     if (seed % 2) lose_sequencer();
+    SIM_CHECK(!network.plan.is_private || world.has_sealed[1], "no batch was sealed after midnight");
     SIM_CHECK(!finish(), "a preconfirmation has lapsed");
 }
 
@@ -465,7 +502,8 @@ static void check_copied(struct machine *, const struct dsdn_view *blobs, uint32
 /* A restored sequencer would find such a batch nowhere while it is in a mempool. */
 SCENARIO(ledger_copies_before_posting, 1)
 {
-    begin(seed, 2, nullptr);
+    create(seed, 2, (struct network_plan){});
+    start();
     celestia.on_post = check_copied;
     pass(2 * MINUTE);
     SIM_CHECK(!finish(), "a preconfirmation has lapsed");
@@ -528,4 +566,78 @@ SCENARIO(ledger_long_outage, 1)
     demand_progress();
     demand_promises();
     SIM_CHECK(finish(), "no preconfirmation has lapsed");
+}
+
+/* ---- the end of a reading key ---- */
+
+/* The key ends so many days after midnight. */
+static void give_key(uint32_t host, uint32_t days)
+{
+    const struct dsdn_reading_key *key;
+    char *path = world.hosts[host].reading_key;
+    (void)snprintf(path, sizeof world.hosts->reading_key, "reading-%u-%u.key", host, days);
+    int rc = dsdn_reading_key_load(NETWORK_MASTER_KEY, &key, nullptr);
+    if (!rc)
+        rc = dsdn_reading_key_until(key, (uint32_t)(SIM_EPOCH_MS / DSDN_DAY_MS) - 1 + days, &key, nullptr);
+    if (!rc) rc = dsdn_reading_key_write(path, key, nullptr);
+    SIM_CHECK(!rc, "cannot derive %s", path);
+    network.daemons[host]->options.host.reading_key = path;
+}
+
+static void renew_key(uint32_t host)
+{
+    daemon_stop(network.daemons[host]);
+    give_key(host, 90);
+    daemon_start(network.daemons[host]);
+}
+
+static void pass_until(uint64_t before_midnight_ms)
+{
+    pass(network.plan.early_ms - before_midnight_ms - sim.now_ms);
+}
+
+static bool has_run_out(uint32_t host)
+{
+    const struct host *h = daemon_host(network.daemons[host]);
+    return h && h->health.code && strcmp(h->health.code, "READING_KEY") == 0;
+}
+
+/* The sequencer's key ends at midnight.  With an odd seed, so does the standby's; otherwise it takes over. */
+SCENARIO(ledger_reading_key_ends, 2)
+{
+    const bool both_end = seed % 2;
+    create(seed, 2, (struct network_plan){.is_private = true, .early_ms = 62 * MINUTE});
+    give_key(0, 0);
+    give_key(1, both_end ? 0 : 90);
+    start();
+    SIM_CHECK(machine_logged(network.daemons[0]->machine, "the reading key ends on 2026-12-31") == 1 &&
+                  machine_logged(network.daemons[1]->machine, "the reading key ends") == both_end,
+              "a host must warn once if, and only if, its key ends soon");
+
+    pass_until(59 * MINUTE);
+    const uint32_t promise_cnt = payers.promise_cnt;
+    pass_until(12 * MINUTE);
+    demand_progress();
+    SIM_CHECK(payers.promise_cnt == promise_cnt, "a preconfirmation was given in the key's last hour");
+
+    pass_until(9 * MINUTE);
+    const uint64_t signed_end = daemon_log(network.daemons[0]).next;
+    SIM_CHECK(has_run_out(0) && has_run_out(1) == both_end, "a host does not say that its key has run out");
+    pass_until(3 * MINUTE);
+    SIM_CHECK(daemon_log(network.daemons[0]).next == signed_end,
+              "a batch was signed in the key's last minutes");
+    pass(6 * MINUTE);
+    if (both_end) {
+        SIM_CHECK(!takeovers_begun(1), "a standby whose key has ended has begun a takeover");
+        renew_key(1);
+    } else {
+        SIM_CHECK(has_role(1, LEDGER_SEQUENCER), "the standby with a later key has not taken over");
+    }
+    SIM_CHECK(has_run_out(0) && daemon_log(network.daemons[0]).next == signed_end,
+              "a host has read beyond its key");
+    renew_key(0);
+    demand_progress();
+    demand_promises();
+    SIM_CHECK(world.has_sealed[0] && world.has_sealed[1], "the batches are not of both days");
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
 }

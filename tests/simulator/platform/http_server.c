@@ -255,7 +255,7 @@ WRAP(int, MHD_get_connection_values, (struct MHD_Connection *c, enum MHD_ValueKi
 {
     const char *header = c->call ? c->call->header : NULL, *colon = header ? strchr(header, ':') : NULL;
     char name[64];
-    if (!colon) return 0;
+    if (!colon || kind != MHD_HEADER_KIND) return 0;
     (void)snprintf(name, sizeof name, "%.*s", (int)(colon - header), header);
     each(self, kind, name, colon + 1 + strspn(colon + 1, " "));
     return 1;
