@@ -1,5 +1,6 @@
 #!/bin/bash
 # An audit from a ticket reads a busy network's days when the auditor or the coordinator is of the previous release.
+# And that release stops at a private ledger.
 # usage: test_previous_peers.sh DIRECTORY with the programs and bench-old-network
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -27,3 +28,4 @@ audits_with_older() { # PROGRAM...
 
 audits_with_older dsdn-replay
 audits_with_older dsdn dsdn-coordinator
+"$tests_folder/e2e/previous-private" "$old" "$bin" || fail "a private ledger"
