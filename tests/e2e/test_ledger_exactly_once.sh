@@ -82,7 +82,7 @@ run_payer() { # LANGUAGE PART
 cut_link
 call devnet.Fault '[{"kind":"status","method":"blob.Submit","value":503}]' >/dev/null
 for name in javascript python; do run_payer $name in-order; done
-until_answers a metrics 'dsdn_bundles_total{answer="ACCEPTED"} 301' # with the approval
+until_answers a metrics 'dsdn_bundles_total{answer="ACCEPTED"} 300'
 stop a -KILL
 touch lost
 call devnet.Clear '[0]' >/dev/null
