@@ -194,7 +194,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     ledger_changes_add(l, e, batch); /* requests may be served from here on */
     if (l->seq.pool) dsdn_pool_applied(l->seq.pool, e, batch);
     ledger_keys_note(l, dsdn_engine_state(e));
-    ledger_takeover_applied(l, batch->batch.header.sequence);
+    ledger_takeover_applied(l, dsdn_head(dsdn_engine_state(e)), batch->batch.header.sequence);
     ledger_rescue_applied(&l->rescue, &batch->batch);
     (void)ledger_alerts_batch(l, e, batch, &l->failure);
 }

@@ -42,7 +42,7 @@ static int load_stance(struct ledger *l, struct dsdn_error *error)
     const int rc =
         dsdn_small_file_read_into(&dsdn_io_system, &stance_file, stance_path(l, path), bytes, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-    if (bytes[AT_STANCE] > LEDGER_STANCE_REFUSING) return dsdn_small_file_damaged(&stance_file, path, error);
+    if (bytes[AT_STANCE] > LEDGER_STANCE_BEHIND) return dsdn_small_file_damaged(&stance_file, path, error);
     t->stance.epoch = dsdn_load64(bytes);
     memcpy(t->stance.key, bytes + AT_KEY, 32);
     t->stance.value = bytes[AT_STANCE];
@@ -57,13 +57,13 @@ enum ledger_stance ledger_takeover_stance(const struct ledger *l, uint64_t epoch
                                                                                           : LEDGER_STANCE_NEW;
 }
 
-static int raise_stance(struct ledger *l, enum ledger_stance stance, struct dsdn_error *error)
+static int set_stance(struct ledger *l, uint64_t epoch, enum ledger_stance stance, struct dsdn_error *error)
 {
     struct ledger_takeover *t = &l->takeover;
-    const uint64_t epoch = head_of(l)->next_epoch;
     char path[PATH_MAX];
     uint8_t bytes[STANCE_LEN];
-    if (stance <= ledger_takeover_stance(l, epoch)) return DSDN_OK;
+    if (stance == ledger_takeover_stance(l, epoch)) return DSDN_OK;
+    assert(ledger_takeover_stance(l, epoch) != LEDGER_STANCE_REFUSING);
     dsdn_store64(bytes, epoch);
     memcpy(bytes + AT_KEY, l->seq.key.public_key, 32);
     bytes[AT_STANCE] = (uint8_t)stance;
@@ -135,10 +135,13 @@ static void on_mark(void *self, uint64_t mark)
     if (!still_serves(l)) return;
     assert(t->epoch != head_of(l)->next_epoch);
     t->silence_ms = 0;
-    if (raise_stance(l, LEDGER_STANCE_SERVING, &why) || dsdn_batch_journal_sync(ledger_journal(l), &why))
+    if (dsdn_batch_journal_sync(ledger_journal(l), &why) ||
+        set_stance(l, head_of(l)->next_epoch, LEDGER_STANCE_SERVING, &why)) {
         give_up(l, &why);
-    else
-        ledger_link_put_mark(&t->link, mark);
+        return;
+    }
+    t->has_linked = true;
+    ledger_link_put_mark(&t->link, mark);
 }
 
 static void on_ended(void *self, const char *why)
@@ -194,11 +197,15 @@ static void on_connection(void *self, struct connection *connection)
 
 /* ---- taking over ---- */
 
-void ledger_takeover_applied(struct ledger *l, uint64_t sequence)
+void ledger_takeover_applied(struct ledger *l, const struct dsdn_sys_row_head *head, uint64_t sequence)
 {
     struct ledger_takeover *t = &l->takeover;
     struct dsdn_journal_batch known;
-    if (t->listener && !dsdn_batch_journal_find(ledger_journal(l), sequence, &known)) t->silence_ms = 0;
+    if (!t->listener || dsdn_batch_journal_find(ledger_journal(l), sequence, &known)) return;
+    t->silence_ms = 0;
+    if (!t->has_linked && sequence >= t->first_new &&
+        ledger_takeover_stance(l, head->next_epoch) == LEDGER_STANCE_SERVING)
+        (void)set_stance(l, head->next_epoch, LEDGER_STANCE_BEHIND, &l->failure);
 }
 
 static uint64_t limit_ms(const struct ledger *l)
@@ -216,6 +223,7 @@ static void count_silence(struct ledger *l, enum ledger_stance stance)
         t->silence_ms = 0;
     else
         t->silence_ms += passed_ms < most_ms ? passed_ms : most_ms;
+    if (!t->has_told_silence) t->silence_height = l->rescue.read_to;
     if (t->silence_ms >= limit_ms(l) && !t->has_told_silence)
         dsdn_line(l->seq.lines, DSDN_WARN, "sequencer", "the sequencer has been silent for %" PRIu64 " s%s",
                   t->silence_ms / 1000,
@@ -246,12 +254,29 @@ static bool is_fit(struct ledger *l)
     return false;
 }
 
+static bool may_lack_promises(struct ledger *l, enum ledger_stance stance)
+{
+    struct ledger_takeover *t = &l->takeover;
+    const bool may_lack =
+        stance == LEDGER_STANCE_BEHIND && l->rescue.read_to <= t->silence_height + l->seq.origin_lag;
+    if (!may_lack)
+        dsdn_trouble_off(l->seq.lines, &t->behind, "standby");
+    else if (t->has_told_silence)
+        dsdn_trouble_on(
+            l->seq.lines, &t->behind, "standby",
+            "this standby's data is older than the log, so it may lack preconfirmations, and does "
+            "not take over by itself before they would lapse",
+            "bring the sequencer back; if it is lost, restart the standby with --take-over");
+    return may_lack;
+}
+
 static bool is_due(struct ledger *l, enum ledger_stance stance)
 {
     if (l->seq.options->take_over == head_of(l)->next_epoch) return true;
     if (!limit_ms(l) || !is_fit(l)) return false;
     if (stance == LEDGER_STANCE_REFUSING) return true;
     count_silence(l, stance);
+    if (may_lack_promises(l, stance)) return false;
     if (l->takeover.silence_ms >= limit_ms(l) && l->rescue.has_proof) return true;
     if (!ledger_rescue_has_stood_in(l)) return false;
     dsdn_line(l->seq.lines, DSDN_WARN, "sequencer",
@@ -263,7 +288,7 @@ static int begin(struct ledger *l, struct dsdn_error *error)
 {
     struct ledger_takeover *t = &l->takeover;
     int rc = ledger_keys_check_module(l, error);
-    if (!rc) rc = raise_stance(l, LEDGER_STANCE_REFUSING, error);
+    if (!rc) rc = set_stance(l, head_of(l)->next_epoch, LEDGER_STANCE_REFUSING, error);
     if (rc) return rc;
     if (!t->is_recall) ledger_link_end(&t->link, TAKES_OVER);
     t->epoch = head_of(l)->next_epoch;
@@ -297,6 +322,9 @@ int ledger_takeover_open(struct ledger *l, struct dsdn_error *error)
     static const struct ledger_link_use use = {on_record, on_mark, on_ended};
     struct ledger_takeover *t = &l->takeover;
     const struct coordinator_options *o = l->seq.options;
+    struct dsdn_store_info log;
+    dsdn_store_info(dsdn_follow_store(l->seq.follow), &log);
+    t->first_new = log.next_sequence;
     t->link = (struct ledger_link){.use = &use, .self = l};
     if (o->take_over_after_s && !o->standby_listen)
         return dsdn_fail(error, DSDN_E_USAGE,

@@ -449,6 +449,42 @@ SCENARIO(ledger_restored_sequencer, 8)
     SIM_CHECK(!finish(), "a preconfirmation has lapsed");
 }
 
+/* The standby returns from a snapshot while only the sequencer has the newest promises, and cannot post them.
+ * With an odd seed the sequencer never returns, so they are lost in any case. */
+SCENARIO(ledger_restored_standby, 4)
+{
+    enum { LAG = 100 };
+    begin(seed, 2, "origin_lag_max=100");
+    struct daemon *standby = network.daemons[1];
+    take_snapshots();
+    pass(30 * SECOND);
+    world.hosts[0].is_broke = world.hosts[1].is_broke = true;
+    demand_promises();
+    set_fault(&(struct fault){.kind = FAULT_CRASH}, true);
+    set_fault(&(struct fault){.kind = FAULT_CRASH, .host = 1}, true);
+    disk_remove_tree(standby->data);
+    sim_copy(snapshot_of(1), standby->data);
+    world.hosts[0].is_broke = world.hosts[1].is_broke = false;
+    for (int starts = 0; starts < 2; starts++) {
+        daemon_kill(standby);
+        set_fault(&(struct fault){.kind = FAULT_CRASH, .host = 1}, false);
+        pass(40 * SECOND);
+        SIM_CHECK(!takeovers_begun(1), "a standby that lacks promises has begun a takeover");
+    }
+    SIM_CHECK(machine_logged(standby->machine, "may lack preconfirmations"), "the standby does not say why");
+    if (seed % 2) {
+        world.outage_to = celestia.height + LAG;
+        DEMAND(sequencer(), 2 * LAG * CELESTIA_BLOCK_MS, "the standby did not take over");
+        demand_progress();
+        (void)finish();
+        return;
+    }
+    set_fault(&(struct fault){.kind = FAULT_CRASH}, false);
+    demand_progress();
+    lose_sequencer();
+    SIM_CHECK(!finish(), "a preconfirmation has lapsed");
+}
+
 /* Eleven blocks take less than 30 s on Celestia. */
 SCENARIO(ledger_dead_node, 9)
 {
