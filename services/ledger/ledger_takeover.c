@@ -3,6 +3,7 @@
 #include "log/small_file.h"
 #include "net/link/listener.h"
 #include "services/ledger/ledger.h"
+#include "services/ledger/ledger_reading_key.h"
 #include "sinks/publish/batch_journal.h"
 
 #include <assert.h>
@@ -90,6 +91,7 @@ static const char *refusal(const struct ledger *l)
     if (l->failure.code) return "the standby is stopping";
     if (l->takeover.is_recall) return "a recall carries nothing to the standby";
     if (!l->seq.host.has_state) return "the standby has not read the log yet";
+    if (ledger_reading_key_check(l, nullptr)) return "the standby's reading key has ended";
     if (!is_sequencer(l, mux_link_remote(l->takeover.link.mux))) return "this key was replaced";
     if (!dsdn_equal32(head->next_authority, l->seq.key.public_key))
         return "the standby has not read that it is named";
@@ -247,10 +249,13 @@ static bool is_fit(struct ledger *l)
         dsdn_trouble_off(l->seq.lines, &t->unfit, "standby");
         return true;
     }
+    const bool lacks_key = why.code == DSDN_E_INCOMPLETE;
     (void)snprintf(text, sizeof text, "this standby cannot take over by itself: %.300s",
-                   ledger_discreet(l, "its module does not fit the log", why.message));
+                   lacks_key ? why.message
+                             : ledger_discreet(l, "its module does not fit the log", why.message));
     dsdn_trouble_on(l->seq.lines, &t->unfit, "standby", text,
-                    "restart it with the newest module, or without --catalogue");
+                    lacks_key ? LEDGER_READING_KEY_ADVICE
+                              : "restart it with the newest module, or without --catalogue");
     return false;
 }
 
