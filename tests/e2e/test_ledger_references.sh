@@ -12,7 +12,7 @@ needs cc jq python3 node
 module 1
 catalogue=v1.so
 start_devnet --blocks every=150 --first-blocks 3
-found_ledger
+found_ledger --parameter origin_lag_max=600
 as_released_genesis
 link=127.0.0.1:$(free_port)
 priority=(--priority-key "$(new_key app)")
