@@ -102,7 +102,7 @@ static void an_id_covers_only_its_incident_up_to_its_height(void **state)
         {MISCONDUCT_DOUBLE_SIGNATURE, 7, 'a', 10, 11, 11, false},
     };
     uint8_t listed[][32] = {{1}, {2}, {3}, {4}};
-    const struct known known = {listed, COUNT(listed)};
+    const struct known known = {.sorted = listed, .cnt = COUNT(listed)};
     struct conduct conduct = {0};
     (void)state;
     for (size_t turn = 0; turn < 2 * COUNT(rows); turn++) {
