@@ -33,7 +33,7 @@ struct approving {
     struct dsdn_approvers next;
     struct dsdn_proposal proposal;
     struct standing after;
-    bool has_looked, has_only_shown;
+    bool has_looked, has_only_shown, was_in_force;
 };
 
 static const char *hex_of(const uint8_t bytes[32], char out[65])
@@ -135,6 +135,14 @@ static struct standing look(const struct approving *a, struct sending *s)
     return out;
 }
 
+static bool is_in_force(const struct approving *a, const struct standing *now)
+{
+    uint8_t present[32];
+    if (a->module) return now->rules >= a->proposal.rules;
+    dsdn_approvers_hash(&now->approvers, present);
+    return dsdn_equal32(present, a->proposal.hash);
+}
+
 /* ---- before signing ---- */
 
 static const char *ledger_name(const struct sending *s)
@@ -233,6 +241,11 @@ static int on_write(struct ledger_author *self, struct sending *s, struct dsdn_e
         a->next = approver_options_named(&own->next, APPROVERS_NOTICE_S);
         dsdn_approvers_hash(&a->next, a->proposal.hash);
     }
+    a->was_in_force = a->next.cnt && now.is_known && is_in_force(a, &now);
+    if (a->was_in_force) {
+        a->after = now;
+        return dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was sent");
+    }
     int rc = own->withdraws ? DSDN_OK : check(a, s, &now, error);
     if (rc) return rc;
     show(a, s, &now);
@@ -249,14 +262,6 @@ static void on_applied(struct ledger_author *self, struct sending *s)
     struct approving *a = (struct approving *)self;
     if (!a->has_looked) a->after = look(a, s);
     a->has_looked = true;
-}
-
-static bool is_in_force(const struct approving *a)
-{
-    uint8_t present[32];
-    if (a->module) return a->after.rules >= a->proposal.rules;
-    dsdn_approvers_hash(&a->after.approvers, present);
-    return dsdn_equal32(present, a->proposal.hash);
 }
 
 static const char *next_step(const struct approving *a)
@@ -279,7 +284,7 @@ static void tell_standing(const struct approving *a)
         TELL("state", "not known; see `approvers` in the ledger's /ledger");
     } else if (own->withdraws) {
         TELL("state", "withdrawn; the ledger has rules %u", a->after.rules);
-    } else if (is_in_force(a)) {
+    } else if (is_in_force(a, &a->after)) {
         dsdn_text_member_string(answer_details(), "state", "IN_FORCE");
         if (a->module)
             TELL("state", "the ledger has rules %u now", a->after.rules);
@@ -385,10 +390,15 @@ int ledger_approve(const struct options *o, const char *path, struct dsdn_error 
     rc = ledger_send(o, request, &is_ledger, error);
     if (a.module) dsdn_text_member_u64(answer_details(), "rules", a.proposal.rules);
     if (!dsdn_zero32(a.proposal.hash)) dsdn_text_member_hex(answer_details(), "hash", a.proposal.hash, 32);
-    if (a.has_only_shown) return *error = (struct dsdn_error)DSDN_ERROR_INIT, DSDN_OK;
-    if (rc) return explain(rc, error);
+    if (rc && !a.has_only_shown && !a.was_in_force) return explain(rc, error);
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    if (a.has_only_shown) return DSDN_OK;
     tell_standing(&a);
-    return DSDN_OK;
+    if (!a.next.cnt || a.after.consent.stage != DSDN_CONSENT_GIVEN) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "the new approvers are not appointed yet, because the log has only now seen the end of the "
+        "notice; repeat this command");
 }
 
 static bool read_approver(void *, const char *text)

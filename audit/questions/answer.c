@@ -213,8 +213,9 @@ static int check(struct checking *c, const struct audit_options *o, struct dsdn_
     if (c->finding != CANNOT_TELL) return DSDN_OK;
     if (!is_false_or_damaged(rc) && rc != DSDN_E_INCOMPLETE) return fail_as(rc, &why, error);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "cannot tell, because the audit up to block %" PRIu64 " %s: %.300s", c->claim->height,
-                     rc == DSDN_E_INCOMPLETE ? "is incomplete" : "has failed", why.message);
+                     "cannot tell, because the audit up to block %" PRIu64 " %s: %.260s%s", c->claim->height,
+                     rc == DSDN_E_INCOMPLETE ? "is incomplete" : "has failed", why.message,
+                     rc == DSDN_E_INCOMPLETE ? "; if the answer is new, try again in a minute" : "");
 }
 
 /* ---- telling ---- */

@@ -24,6 +24,8 @@ void genesis_draft_init(struct genesis_draft *draft, const struct profile *profi
 int genesis_draft_parse(struct genesis_draft *draft, const char *text, size_t len, struct dsdn_error *error);
 int genesis_draft_load(struct genesis_draft *draft, const char *path, struct dsdn_error *error);
 
+/* EXISTS: there is a file, which genesis_save would not replace. */
+int genesis_check_path(const char *path, struct dsdn_error *error);
 /* genesis_save writes a genesis file, or a draft if draft_of is not NULL.  It never replaces a file. */
 int genesis_save(const char *path, const struct dsdn_genesis *genesis, const struct profile *draft_of, struct dsdn_error *error);
 

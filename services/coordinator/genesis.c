@@ -378,6 +378,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     int rc = dsdn_catalogue_version(&dsdn_catalogue, o->protocol, error);
     if (!rc) rc = genesis_check_protocol(o->protocol, error);
+    if (!rc && catalogue_loaded(0)) rc = genesis_check_path(o->output, error); /* before any key is made */
     if (!rc) rc = genesis_check_privacy(o, error);
     if (!rc && o->profile) rc = profile_find(o->profile, &profile, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &d->roster, error);

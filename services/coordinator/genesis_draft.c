@@ -67,6 +67,12 @@ int genesis_draft_load(struct genesis_draft *draft, const char *path, struct dsd
     return rc;
 }
 
+int genesis_check_path(const char *path, struct dsdn_error *error)
+{
+    if (dsdn_output_is_stdout(path) || access(path, F_OK) != 0) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_EXISTS, path, DSDN_NO_OFFSET, "a genesis file is never overwritten; remove the file first");
+}
+
 int genesis_save(const char *path, const struct dsdn_genesis *genesis, const struct profile *draft_of, struct dsdn_error *error)
 {
     struct dsdn_text text;
@@ -75,8 +81,7 @@ int genesis_save(const char *path, const struct dsdn_genesis *genesis, const str
     int rc = dsdn_genesis_write(genesis, &text, error);
     if (!rc) dsdn_text_line(&text);
     if (!rc) rc = dsdn_text_status(&text, error);
-    if (!rc && !dsdn_output_is_stdout(path) && access(path, F_OK) == 0)
-        rc = dsdn_fail_at(error, DSDN_E_EXISTS, path, DSDN_NO_OFFSET, "a genesis file is never overwritten; remove the file first");
+    if (!rc) rc = genesis_check_path(path, error);
     if (!rc) rc = dsdn_output_write_file(path, text.bytes, text.len, error);
     dsdn_text_free(&text);
     return rc;

@@ -141,7 +141,7 @@ static bool on_due(void *self, const struct dsdn_state *s, bool backlog)
     const struct ledger *l = self;
     struct own_event e;
     if (backlog) return ledger_upgrade_due(l, s);
-    return dsdn_is_ledger(l->seq.catalogue) && (upgrade_waits(s) || ledger_upgrade_due(l, s) || ledger_upgrade_ends_notice(l, s) ||
+    return dsdn_is_ledger(l->seq.catalogue) && (upgrade_waits(s) || ledger_upgrade_due(l, s) || ledger_approvers_end_notice(l, s) ||
                                                 ledger_approvers_due(l, s) || find_event(l, s, &e));
 }
 

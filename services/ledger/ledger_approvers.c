@@ -93,6 +93,25 @@ int ledger_approvers_turn(struct ledger *l, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static bool ends_notice(const struct ledger *l, const struct dsdn_state *s,
+                        const struct dsdn_proposal *proposal)
+{
+    const struct dsdn_consent consent = dsdn_consent_to(s, proposal, nullptr);
+    return consent.stage == DSDN_CONSENT_IN_NOTICE && dsdn_head(s)->origin_time < consent.notice_end_ms &&
+           consent.notice_end_ms <= l->seq.host.log.newest.time_ms;
+}
+
+bool ledger_approvers_end_notice(const struct ledger *l, const struct dsdn_state *s)
+{
+    struct dsdn_approvers a;
+    struct dsdn_approval approval;
+    if (!dsdn_approvers_present(s, &a)) return false;
+    for (enum dsdn_proposal_kind kind = 0; kind < DSDN_PROPOSAL_KINDS; kind++)
+        for (uint32_t i = 0; i < a.cnt; i++)
+            if (dsdn_approval_of(s, i, kind, &approval) && ends_notice(l, s, &approval.proposal)) return true;
+    return false;
+}
+
 bool ledger_approvers_due(const struct ledger *l, const struct dsdn_state *s)
 {
     const struct dsdn_approvers *a = &l->approvers.to_adopt;

@@ -17,6 +17,8 @@ struct ledger_approvers {
 };
 
 int ledger_approvers_turn(struct ledger *l, struct dsdn_error *error);
+/* Whether some notice is over by Celestia's clock, which the log learns only from another batch. */
+bool ledger_approvers_end_notice(const struct ledger *l, const struct dsdn_state *s);
 /* Whether the batch after this state is to adopt `to_adopt`. */
 bool ledger_approvers_due(const struct ledger *l, const struct dsdn_state *s);
 int ledger_approvers_add(const struct ledger *l, struct dsdn_batch_builder *builder,

@@ -50,14 +50,6 @@ bool ledger_upgrade_due(const struct ledger *l, const struct dsdn_state *s)
     return is_unpublished(l, s) && !is_held_up(l, s) && !is_held_up(l, host_state(&l->seq.host));
 }
 
-bool ledger_upgrade_ends_notice(const struct ledger *l, const struct dsdn_state *s)
-{
-    if (!is_unpublished(l, s)) return false;
-    const struct dsdn_consent consent = consent_in(l, s, nullptr);
-    return consent.stage == DSDN_CONSENT_IN_NOTICE && dsdn_head(s)->origin_time < consent.notice_end_ms &&
-           consent.notice_end_ms <= l->seq.host.log.newest.time_ms;
-}
-
 bool ledger_upgrade_hides_rules(const struct ledger *l, const struct dsdn_engine *e)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);

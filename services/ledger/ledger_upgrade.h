@@ -27,8 +27,6 @@ struct ledger_upgrade {
 bool ledger_upgrade_wanted(const struct ledger *l, const struct dsdn_state *s);
 bool ledger_upgrade_proceeds(const struct ledger *l, const struct dsdn_state *s);
 bool ledger_upgrade_due(const struct ledger *l, const struct dsdn_state *s);
-/* Whether the notice is over by Celestia's clock, which the log learns only from another batch. */
-bool ledger_upgrade_ends_notice(const struct ledger *l, const struct dsdn_state *s);
 /* Says why the upgrade waits, whenever that changes. */
 void ledger_upgrade_turn(struct ledger *l);
 /* Writes the member `upgrade` of /ledger and /status. */

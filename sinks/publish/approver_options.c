@@ -23,7 +23,7 @@ bool approver_options_add(struct approver_options *o, const char *keys)
         uint8_t key[32];
         const size_t len = strcspn(keys, ",");
         if (dsdn_typed_hex("--approver", keys, len, key, sizeof key, nullptr) || !dsdn_key_valid(key) ||
-            !add_key(&o->named, key))
+            dsdn_approvers_position(&o->named, key) >= 0 || !add_key(&o->named, key))
             return false;
         keys += len;
         if (!*keys) return true;

@@ -380,12 +380,23 @@ dsdn_outcome dsdn_consent_approve(struct dsdn_context *c, const struct dsdn_prop
     return approve(c, rules, rules->rules > newest_rules(c->state), waives_notice, signed_ms);
 }
 
+/* Appointing it again would only erase its approvals. */
+static bool is_present(const struct dsdn_state *s, const uint8_t set_hash[32])
+{
+    struct dsdn_approvers present;
+    uint8_t hash[32];
+    if (!dsdn_approvers_present(s, &present)) return false;
+    dsdn_approvers_hash(&present, hash);
+    return dsdn_equal32(hash, set_hash);
+}
+
 dsdn_outcome dsdn_consent_propose(struct dsdn_context *c, const struct dsdn_approvers *next,
                                   bool waives_notice, uint64_t signed_ms)
 {
     struct dsdn_proposal proposal = {0};
     dsdn_approvers_hash(next, proposal.hash);
-    const dsdn_outcome outcome = approve(c, &proposal, can_serve(c->state, next), waives_notice, signed_ms);
+    const bool is_possible = can_serve(c->state, next) && !is_present(c->state, proposal.hash);
+    const dsdn_outcome outcome = approve(c, &proposal, is_possible, waives_notice, signed_ms);
     if (outcome) return outcome;
     const struct dsdn_consent consent = dsdn_consent_to(c->state, &proposal, nullptr);
     const struct dsdn_decision decision = in_this_batch(c, consent.decision);

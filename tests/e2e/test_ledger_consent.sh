@@ -34,6 +34,7 @@ init=(dsdn-coordinator init --public --catalogue v1.wasm --network notes --key a
 refuses 1 "both an approver and the sequencer" "${init[@]}" --approver "$(dsdn key a.key)"
 refuses 1 "number of approvals" "${init[@]}" --approver "$ann" --approvals 2
 refuses 1 "--notice" "${init[@]}" --notice 7
+refuses 1 "--approver" "${init[@]}" --approver "$ann,$ann,$ben"
 found_ledger --founder "$ann" --founder "$ben" --founder "$cat" --founder "$(dsdn key a.key)" --notice 1h
 [ ! -e approver.key ] || fail "init has made a key beside the founders"
 
@@ -93,6 +94,15 @@ ends 0 as dan v3.wasm
 until_shows '.protocol == "5.3.0"'
 ends 0 dsdn-replay query "${address[b]}" --genesis genesis.json --table dsdn_consent --format ndjson
 [ "$(jq -r '"\(.rules):\(.approver_set):\(.needed)"' out | xargs)" = "2:1:3 3:2:1" ] || fail "who has consented: $(cat out)"
+
+# ---- one repetition after the notice appoints, and further ones do nothing
+ends 0 as dan --approver "$ann,$dan" --notice 2s
+until_shows '.approvers.proposals[0].state == "APPROVED"'
+for who in dan dan ann; do
+    ends 0 as $who --approver "$ann,$dan" --notice 2s
+    says "these are the ledger's approvers now"
+done
+shows '.approvers.proposals == [] and .approvers.threshold == 2' || fail "a repetition has left a proposal: $(cat page)"
 stop b
 
 # ---- a ledger of release 0.5.0 adopts approvers

@@ -23,7 +23,7 @@ refuses 1 "--catalogue" "${init[@]}" -o genesis.json --private
 refuses 1 "either \`init --private\`" dsdn-coordinator serve --catalogue v1.so --data served --da "$da" --token-file token.write
 touch taken.json
 refuses 2 "never overwritten" "${init[@]}" --catalogue v1.so -o taken.json --private
-[ ! -e reading.key ] && [ ! -e host-reading.key ] || fail "a failed init has left reading keys"
+for left in reading.key host-reading.key approver.key api.token; do [ ! -e $left ] || fail "a failed init has left $left"; done
 ends 0 "${init[@]}" --catalogue v1.so -o genesis.json --private --parameter attest_every=2 --parameter fork_window=2
 says "move it off this host" err
 [ "$(stat -c %a reading.key host-reading.key api.token | sort -u)" = 600 ] || fail "others can read a secret"

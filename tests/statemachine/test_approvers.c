@@ -514,6 +514,7 @@ static dsdn_outcome model_approve(struct model *m, int who, int kind, unsigned s
 {
     if (!(m->members >> who & 1)) return STRANGER;
     if (signed_ms <= m->of[who].latest || (!kind && subject / 16 <= m->rules)) return CONFLICT;
+    if (kind && subject == 16 * m->members + m->threshold) return CONFLICT;
     m->of[who].latest = signed_ms;
     if (m->of[who].subject[kind] != subject) m->of[who].since[kind] = signed_ms > now ? signed_ms : now;
     m->of[who].subject[kind] = subject;
