@@ -10,6 +10,7 @@
 #include "statemachine/declare_catalogue.h"
 
 #include "statemachine/engine/books.h"
+#include "statemachine/engine/changed_rows.h"
 #include "statemachine/group.h"
 #include "statemachine/history.h"
 #include "statemachine/ring.h"
@@ -98,6 +99,7 @@ static struct {
         bool lasts;
         struct world after;
     } ops[OPS_MAX];
+    struct world after_timers;
     uint32_t op_cnt, fault_cnt, observed;
     bool undoes, is_recorded[ITEMS];
 } model;
@@ -276,6 +278,7 @@ static void make_batch(struct log *l, uint64_t *seed)
         if (model.now.timers[batch][i]) expect_timer(batch, i);
         model.now.timers[batch][i] = false;
     }
+    model.after_timers = model.now;
     if (batch + 1 == UPGRADE) add_upgrade(l);
     for (unsigned i = 1; i <= 4; i++) add_transaction(l, 4 * batch + i, seed);
 }
@@ -411,6 +414,25 @@ static void compare_movements(const struct log *l)
                      model.now.given != model.before.given && (model.undoes || !books.since));
 }
 
+/* An item and its part have the same key, and are still two rows. */
+static void compare_changed_rows(const struct log *l, const struct dsdn_prepared_bundle *b)
+{
+    const struct world *before = b->first_op ? &model.ops[b->first_op - 1].after : &model.after_timers;
+    const struct world *after = &model.ops[b->first_op + b->op_cnt - 1].after;
+    const struct dsdn_view changes = dsdn_engine_changed_rows(l->engine, b);
+    unsigned items[ITEMS] = {}, parts[ITEMS] = {};
+    struct dsdn_changed_row row;
+    for (size_t at = 0; dsdn_changed_row_next(l->engine, changes, &at, &row);)
+        (row.table == toy_TABLE_item ? items : parts)[row.key[0]]++;
+    for (unsigned i = 0; i < ITEMS; i++) {
+        const struct item *was = &before->items[i], *is = &after->items[i];
+        const bool is_edited = is->exists && (was->units != is->units || was->rank != is->rank);
+        assert_int_equal(items[i], was->exists != is->exists || is_edited);
+        /* A part that stays is listed too if its item was erased and has come back in another row. */
+        if (!was->has_part || !is->has_part) assert_int_equal(parts[i], was->has_part != is->has_part);
+    }
+}
+
 static void assert_changes_within(const struct log *part, const struct log *whole)
 {
     const struct dsdn_old_value *some, *all;
@@ -469,6 +491,7 @@ static void play_log(uint64_t seed)
         compare_head(&l, &head, applied);
         compare_world(log_state(&l), &model.now);
         compare_movements(&l);
+        for (uint32_t i = 0; i < l.prepared.bundle_cnt; i++) compare_changed_rows(&l, &l.prepared.bundles[i]);
         compare_with_twin(&l, &twin, &bookless);
         dsdn_table_record(&dsdn_engine_state_for_restore(l.engine)->tables[toy_TABLE_item], &recorder);
     }
