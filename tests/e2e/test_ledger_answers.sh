@@ -67,9 +67,12 @@ variant breach 's/^DSDN_DEFINE_CATALOGUE(/static bool is_empty(const struct dsdn
 { return !s->tables[notes_TABLE_note].live_cnt; }\
 static const struct dsdn_invariant invariants[] = {{"empty", "there is no note", is_empty}, {0}};\
 &.invariants = invariants, /'
+variant books 's/^DSDN_DEFINE_CATALOGUE(/static const struct dsdn_balance balances[] = {DSDN_BALANCE(note, count), {0}};\
+static const struct dsdn_bookkeeping books = {.unit = "counts", .balances = balances};\
+&.bookkeeping = \&books, /'
 refuses 6 "vouch for yours" "${refused[@]/v1.so/roots.so}" --key auditor.key --data unvouched
 identity=$(grep -oE '@[0-9a-f]{64}' err)
-for fault in roots:FALSE_ROOT breach:BREACH; do
+for fault in roots:FALSE_ROOT breach:BREACH books:BREACH; do
     for _ in first again; do
         audit "${fault%:*}" "${fault%:*}.so$identity"
         withholds "${fault%:*}" "${fault#*:}"
