@@ -46,6 +46,7 @@ static struct {
         bool is_held_down; /* its service manager does not start it */
         bool may_exit;     /* a sync has failed, or will */
         bool is_broke, has_hanging_posts;
+        bool is_nearly_broke; /* it can pay for one more post */
         char reading_key[32];
     } hosts[HOSTS_MAX];
     bool gives_promises;
@@ -143,6 +144,8 @@ static void on_post(struct machine *from, const struct dsdn_view *blobs, uint32_
     const uint32_t host = from != network.daemons[0]->machine;
     for (uint32_t i = 0; network.plan.is_private && i < cnt; i++) check_sealed(blobs[i]);
     fate->refused |= world.hosts[host].is_broke;
+    world.hosts[host].is_broke |= world.hosts[host].is_nearly_broke;
+    world.hosts[host].is_nearly_broke = false;
     fate->lost |= world.hosts[host].has_hanging_posts;
 }
 
@@ -449,15 +452,37 @@ SCENARIO(ledger_restored_sequencer, 8)
     SIM_CHECK(!finish(), "a preconfirmation has lapsed");
 }
 
+static void freeze_payers(bool on)
+{
+    for (uint32_t i = 0; i < PAYERS; i++) process_freeze(payers.list[i].process, on);
+}
+
+/* The snapshots are of an idle ledger, so no journal has the next batch.  Only that one is posted. */
+static void miss_one_batch(void)
+{
+    freeze_payers(true);
+    pass(30 * SECOND);
+    take_snapshots();
+    const uint64_t next = daemon_log(network.daemons[1]).next;
+    world.hosts[0].is_nearly_broke = world.hosts[1].is_broke = true;
+    freeze_payers(false);
+    DEMAND(daemon_log(network.daemons[1]).next > next, MINUTE, "no batch was posted");
+    SIM_CHECK(daemon_log(network.daemons[1]).next == next + 1, "several batches were posted");
+}
+
 /* The standby returns from a snapshot while only the sequencer has the newest promises, and cannot post them.
  * With an odd seed the sequencer never returns, so they are lost in any case. */
-SCENARIO(ledger_restored_standby, 4)
+SCENARIO(ledger_restored_standby, 6)
 {
     enum { LAG = 100 };
     begin(seed, 2, "origin_lag_max=100");
     struct daemon *standby = network.daemons[1];
-    take_snapshots();
-    pass(30 * SECOND);
+    if ((seed - 1) % 6 < 4) {
+        take_snapshots();
+        pass(30 * SECOND);
+    } else {
+        miss_one_batch();
+    }
     world.hosts[0].is_broke = world.hosts[1].is_broke = true;
     demand_promises();
     set_fault(&(struct fault){.kind = FAULT_CRASH}, true);
