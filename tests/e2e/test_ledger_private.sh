@@ -5,7 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-needs cc jq python3
+needs cc clang wasm-ld jq python3
 # shellcheck source=tests/e2e/notes/rig.sh
 . "$(dirname "$0")/notes/rig.sh" "$1"
 
@@ -124,4 +124,25 @@ write b 7
 until_answers b rows/note '"number":7'
 [ "$(jq '.rows | length' page)" = 7 ] || fail "the new sequencer lacks rows: $(cat page)"
 for source in "${address[b]}" b; do needs_key "$source"; done
+stop b
+
+# ---- the commands of the guide, as they are written
+guide() { # NUMBER
+    eval "$(awk -v n="$1" '/^```/ { code = $0 == "```sh" && ++seen == n; next } code' "$root/docs/guide/private-ledger.md")"
+}
+[ "$(grep -cx '```sh' "$root/docs/guide/private-ledger.md")" = 5 ] || fail "the guide has commands that this test does not run"
+pass_time 0
+mkdir guide && cp token.* user.key guide && cd guide && cp token.write token || exit 1
+wasm_module "$notes/notes.c" 1
+DA_RPC_URL=$url NS=${da#*namespace=} succeeds guide 1
+catalogue='' api_token=$(cat api.token)
+sequencer() { start g "$@"; }
+guide 2
+succeeds dsdn send ../event.json --key user.key --coordinator "${address[g]}" --api-token-file api.token --timeout "$patience"
+AUDIT_END=$(after 30) succeeds guide 3
+LEDGER_URL=${address[g]} await guide 4 >out 2>err || fail "the guide's audit: $(cat err)"
+succeeds guide 5
+stop g
+mv next-reading.key host-reading.key
+guide 2
 echo "a private ledger's keys work"

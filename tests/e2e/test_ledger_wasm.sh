@@ -47,6 +47,7 @@ ends 0 dsdn-replay fixture record author/stories/resale --catalogue author/build
 ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.so --expect-root "$root"
 sed -i 's/dsdn_rules/dsdn_approver_set/g' author/*.def author/*.c author/stories/resale/story.txt
 succeeds cmake --build author/build --target native
+rm author/stories/resale/expect.txt
 ends 0 dsdn-replay fixture record author/stories/resale --catalogue author/build/tickets.so
 ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.so --expect-root "$root"
 
