@@ -18,6 +18,7 @@ struct write {
     const struct dsdn_table *table;
     size_t at;           /* of the row before it in `copies`, which is only the key unless it existed */
     const uint8_t *copy; /* the same, once the transaction has ended */
+    uint32_t row;
     bool existed;
 };
 
@@ -45,8 +46,10 @@ void dsdn_changed_rows_begin(struct dsdn_engine *e, const struct dsdn_prepared *
 /* Each copy is aligned like a row, since it is encoded as one. */
 static bool add_write(struct dsdn_changed_rows *c, const struct dsdn_write *from, const uint8_t *before)
 {
-    const struct write write = {
-        .table = from->table, .at = c->copies.len, .existed = from->kind != DSDN_WRITE_INSERT};
+    const struct write write = {.table = from->table,
+                                .at = c->copies.len,
+                                .row = from->row,
+                                .existed = from->kind != DSDN_WRITE_INSERT};
     const size_t len = write.existed ? write.table->row_size : write.table->desc->key_len;
     const size_t end = (write.at + len + alignof(max_align_t)) & ~(alignof(max_align_t) - 1);
     if (dsdn_buffer_reserve(&c->copies, end, nullptr)) return false;
@@ -103,19 +106,36 @@ static size_t keep_first_writes(struct dsdn_changed_rows *c)
     return kept;
 }
 
-/* Writes the row as it is now, and returns the length.  0: it is as it was before. */
-static size_t encode_change(const struct dsdn_state *s, const struct write *w, uint8_t *out)
+static uint32_t row_now(const struct dsdn_state *s, const struct write *w)
+{
+    const uint32_t key_len = w->table->desc->key_len;
+    return dsdn_table_find(w->table, w->copy, key_len, w->table->row_size,
+                           dsdn_key_hash(&s->hash_key, w->copy, key_len));
+}
+
+static bool has_references(const struct dsdn_table_desc *desc)
+{
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name; c++)
+        if (c->kind == DSDN_COLUMN_ref || c->kind == DSDN_COLUMN_opt_ref || c->kind == DSDN_COLUMN_refs)
+            return true;
+    return false;
+}
+
+/* Writes the row as it is now, and returns the length.  0: it is as it was before.  References are numbers of
+ * rows, so once a row has left its number, those of an old copy may mean something else. */
+static size_t encode_change(const struct dsdn_state *s, const struct write *w, bool has_row_left,
+                            uint8_t *out)
 {
     const struct dsdn_table *t = w->table;
     const uint32_t key_len = t->desc->key_len;
-    const uint32_t row =
-        dsdn_table_find(t, w->copy, key_len, t->row_size, dsdn_key_hash(&s->hash_key, w->copy, key_len));
+    const uint32_t row = row_now(s, w);
+    const bool is_comparable = w->existed && !(has_row_left && has_references(t->desc));
     const bool exists = row != DSDN_NO_ROW;
     uint8_t before[DSDN_VALUE_MAX], *value = out + ROW_HEAD_LEN + key_len;
     const uint32_t len =
         exists ? dsdn_row_encode(t->desc, s, dsdn_row_at(t, row, t->row_size), value, nullptr) : 0;
     if (!exists && !w->existed) return 0;
-    if (exists && w->existed && dsdn_row_encode(t->desc, s, w->copy, before, nullptr) == len &&
+    if (exists && is_comparable && dsdn_row_encode(t->desc, s, w->copy, before, nullptr) == len &&
         memcmp(before, value, len) == 0)
         return 0;
     dsdn_store16(out, t->desc->id);
@@ -131,9 +151,12 @@ static bool add_string(struct dsdn_changed_rows *c, const struct dsdn_state *s)
     const struct write *writes = (const void *)c->writes.bytes;
     uint8_t row[ROW_HEAD_LEN + DSDN_KEY_MAX + DSDN_VALUE_MAX];
     size_t row_cnt = 0, bytes = 0;
+    bool has_row_left = c->is_cut;
+    for (size_t i = 0; i < cnt && !has_row_left; i++)
+        has_row_left = writes[i].existed && row_now(s, &writes[i]) != writes[i].row;
     if (dsdn_buffer_add(&c->strings, &(uint8_t){c->is_cut}, 1, nullptr)) return false;
     for (size_t i = 0; i < cnt; i++) {
-        const size_t len = encode_change(s, &writes[i], row);
+        const size_t len = encode_change(s, &writes[i], has_row_left, row);
         if (!len) continue;
         bytes += len - ROW_HEAD_LEN;
         if (++row_cnt > DSDN_CHANGED_ROWS_MAX || bytes > DSDN_CHANGED_BYTES_MAX) {

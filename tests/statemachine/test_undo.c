@@ -166,8 +166,25 @@ static void use_fuel(const struct dsdn_context *c)
     ++*owed;
 }
 
+enum { SEED_FIRST_ITEM = 1, SEED_OTHER_ITEM = 2 };
+
+/* Part 1 then refers to that item, which takes the row of the one before it. */
+static dsdn_outcome give_part_to(struct dsdn_state *s, uint8_t item)
+{
+    const uint8_t first = 1;
+    if (item != first) {
+        toy_part_erase(s, toy_part_find(s, &first));
+        toy_item_erase(s, toy_item_find(s, &first));
+    }
+    const uint32_t row = toy_item_insert(s, &item);
+    toy_part_edit(s, toy_part_insert(s, &first))->whole = row;
+    return DSDN_OUTCOME_OK;
+}
+
 static dsdn_outcome toy_reduce_played(struct dsdn_context *c, const struct toy_ev_played *e)
 {
+    if (e->seed == SEED_FIRST_ITEM || e->seed == SEED_OTHER_ITEM)
+        return give_part_to(c->state, (uint8_t)e->seed);
     use_fuel(c);
     return play(c, e->seed, model.ops[c->ordinal - dsdn_head(c->state)->event_count].lasts);
 }
@@ -428,7 +445,7 @@ static void compare_changed_rows(const struct log *l, const struct dsdn_prepared
         const struct item *was = &before->items[i], *is = &after->items[i];
         const bool is_edited = is->exists && (was->units != is->units || was->rank != is->rank);
         assert_int_equal(items[i], was->exists != is->exists || is_edited);
-        /* A part that stays is listed too if its item was erased and has come back in another row. */
+        /* A part that stays is listed too if the transaction has written it, and has erased some row. */
         if (!was->has_part || !is->has_part) assert_int_equal(parts[i], was->has_part != is->has_part);
     }
 }
@@ -579,10 +596,31 @@ static void wrong_bookkeeping_is_refused(void **unused)
     }
 }
 
+static void a_reference_to_a_reused_row_is_a_change(void **)
+{
+    struct log l;
+    struct dsdn_changed_row row;
+    unsigned part_cnt = 0;
+    open_ledger(&l);
+    for (uint64_t seed = SEED_FIRST_ITEM; seed <= SEED_OTHER_ITEM; seed++) {
+        l.next.time_ms = START_MS + seed;
+        log_bundle(&l, DSDN_BUNDLE_POOL, &l.authority, seed, 0);
+        log_event(&l, toy_EVENT_played, 1, &(struct toy_ev_played){.seed = seed});
+        log_end(&l);
+        log_apply(&l);
+    }
+    const struct dsdn_view changes = dsdn_engine_changed_rows(l.engine, &l.prepared.bundles[0]);
+    for (size_t at = 0; dsdn_changed_row_next(l.engine, changes, &at, &row);)
+        part_cnt += row.table == toy_TABLE_part;
+    assert_int_equal(part_cnt, 1);
+    log_close(&l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(what_fails_leaves_no_trace),
                                        cmocka_unit_test(a_lack_of_memory_is_never_an_outcome),
-                                       cmocka_unit_test(wrong_bookkeeping_is_refused)};
+                                       cmocka_unit_test(wrong_bookkeeping_is_refused),
+                                       cmocka_unit_test(a_reference_to_a_reused_row_is_a_change)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
