@@ -3,6 +3,7 @@
 
 #include "apps/cli/confirm.h"
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/privacy.h"
 #include "apps/dsdn/service_files.h"
 #include "client/backup/schedule.h"
 #include "client/deploy/service/service.h"
@@ -18,6 +19,7 @@
 static struct {
     bool hourly, no_timer, no_restart, with_code, data_only;
     const char *from;
+    struct cli_list on;
 } own;
 
 /* ---- reports ---- */
@@ -33,6 +35,8 @@ static void describe_node(struct dsdn_text *t, const struct service_place *place
     const struct service_status *status = &node->status;
     dsdn_text_open(t, '{');
     client_describe_id(t, "node", place->node);
+    client_describe_id(t, "operator", node->operator);
+    client_describe_bool(t, "chosen", node->is_chosen);
     client_describe_id(t, "contract", place->contract);
     dsdn_text_member_string(t, "role", role_of(node));
     client_describe_time(t, "ends_ms", node->ends_ms);
@@ -237,6 +241,8 @@ static int renew(struct session *s, const struct deploy_options *options, struct
         return dsdn_fail(error, DSDN_E_USAGE, "the timer is for all services; leave out the name");
     if (!options->name && options->force)
         return dsdn_fail(error, DSDN_E_USAGE, "--force gives up files of a service, so it needs that service's name");
+    if (!options->name && options->privacy)
+        return dsdn_fail(error, DSDN_E_USAGE, "--on chooses for one service, so it needs that service's name");
     if (own.no_timer) return set_timer(s, error);
     int rc =
         options->name ? services_renew(s->client, options, false, error) : list_all(s, *options, true, error);
@@ -392,13 +398,18 @@ static int command_service(void *options, const struct cli_arguments *arguments,
             "name a snapshot or a time with --at, or a folder with --from; `dsdn service snapshots %s` lists the snapshots",
             name);
     int rc = session_open(&s, options, error);
-    const struct deploy_options deploy = options_for_deploy(&s, name);
+    struct deploy_options deploy = options_for_deploy(&s, name);
+    struct privacy privacy = privacy_of(options, &own.on);
+    deploy.privacy = own.on.cnt ? &privacy : NULL;
     return session_close(&s, rc ? rc : action->run(&s, &deploy, error));
 }
 
 static const struct cli_option service_options[] = {
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 30,
      .doc = "rent the nodes for so many days from now, and at each later renewal"},
+    {"on", 0, CLI_LIST, "NODE", CLI_OWN(own, on),
+     .doc = "from now on, only this node or operator may run it, and so read it\n"
+            "Repeat it for several.  It also takes `recommended`, `accepted` and `any`."},
     {"hourly", 0, CLI_FLAG, NULL, CLI_OWN(own, hourly),
      .doc = "also repeat the renewal every hour, through systemd or cron"},
     {"no-timer", 0, CLI_FLAG, NULL, CLI_OWN(own, no_timer), .doc = "only remove that timer"},
@@ -417,7 +428,7 @@ static const struct cli_option service_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope service_scopes[] = {
-    {.options = "--days", .only_with = "renew start", .not_with = "--hourly --no-timer"},
+    {.options = "--days --on", .only_with = "renew start", .not_with = "--hourly --no-timer"},
     {.options = "--hourly", .only_with = "renew", .not_with = "--no-timer"},
     {.options = "--no-timer", .only_with = "renew"},
     {.options = "--output", .only_with = "download"},

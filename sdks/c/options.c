@@ -87,6 +87,7 @@ static const struct option {
     {"args", STRINGS, AT(args), RUN, 0, 0, 0},
     {"env", VARIABLES, AT(env), RUN, 0, 0, 0},
     {"dirs", STRINGS, AT(dirs), RUN, 0, 0, 0},
+    {"on", STRINGS, AT(on), DEPLOY, 0, 0, 0},
     {"seed", TEXT, AT(seed), RUN, 0, 0, 0},
     {"time", NUMBER, AT(time), RUN, 0, 1, INT64_MAX},
     {"priority", TEXT, AT(priority), RUN, 0, 0, 0},

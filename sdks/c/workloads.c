@@ -5,6 +5,7 @@
 #include "client/deploy/deploy.h"
 #include "client/deploy/outgoing.h"
 #include "client/deploy/priority.h"
+#include "client/work/privacy.h"
 #include "client/work/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
@@ -185,7 +186,9 @@ static struct deploy_options options_for_deploy(struct dsdn_sdk_call *call, cons
 
 int sdk_deploy(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
-    const struct deploy_options options = options_for_deploy(call, call->options.name);
+    struct deploy_options options = options_for_deploy(call, call->options.name);
+    struct privacy privacy = {.on = (const char *const *)call->options.on.items, .on_cnt = call->options.on.cnt};
+    options.privacy = privacy.on_cnt ? &privacy : NULL;
     struct deployment deployment;
     struct deploy_run run = {.output = NULL};
     int rc = deploy_project(client, call->options.path, &options, &deployment, &run, error);

@@ -115,6 +115,8 @@ type DeployOptions struct {
 	Public bool   `json:"public,omitempty"`
 	Days   int    `json:"days,omitempty"`
 	Force  bool   `json:"force,omitempty"`
+	// On names the operators or nodes that may run a service, as --on does.
+	On []string `json:"on,omitempty"`
 }
 
 // RunOptions are the options of Run.

@@ -118,7 +118,7 @@ export interface UploadOptions extends StoreOptions { type?: string; readers?: s
 export interface PutOptions extends StoreOptions { type?: string; flush?: boolean; force?: boolean }
 export interface SyncOptions extends StoreOptions { delete?: boolean; checksum?: boolean; dryRun?: boolean; exclude?: string[]; excludeFrom?: string; noIgnore?: boolean; force?: boolean }
 export interface ReadOptions extends CallOptions { offset?: number; length?: number }
-export interface DeployOptions extends CallOptions { name?: string; public?: boolean; days?: number; force?: boolean }
+export interface DeployOptions extends CallOptions { name?: string; public?: boolean; days?: number; force?: boolean; on?: string[] }
 
 export interface RunOptions extends CallOptions {
   input?: Data;

@@ -348,6 +348,8 @@ static int check(const struct genesis_options *o, const struct profile *profile,
 {
     int rc = check_profile(o, profile, error);
     if (rc) return rc;
+    if (o->operators.cnt && (o->draft || catalogue_loaded(0)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--operator is not for a draft or a ledger");
     if ((o->accounts.balance_cnt || o->accounts.validator_cnt) && !level_of(o))
         return dsdn_fail(error, DSDN_E_USAGE, "%s needs --feature-level 1 or 2: level 0 has no tokens",
                          o->accounts.balance_cnt ? "--account" : "--staked");

@@ -11,6 +11,7 @@
 #include "tests/support/client_rig.h"
 
 #include "client/deploy/deploy.h"
+#include "client/work/privacy.h"
 #include "client/dev/dev.h"
 #include "roles/work/queries.h"
 #include "tests/support/sdk_call.h"
@@ -25,6 +26,7 @@ static struct {
     struct dsdn_get_options get;
     struct dsdn_run_options run;
     struct deploy_options deploy;
+    char on[16]; /* the last one */
     uint8_t key[32]; /* the last reader, or the owner */
     char bytes[8];
     bool soft;
@@ -113,6 +115,7 @@ INSTEAD(int, deploy_project,
 {
     static const char *const stages[] = {"'building','percent':0", "'uploading','percent':20",
                                          "'submitting','percent':70", "'running','percent':80"};
+    (void)snprintf(mock.on, sizeof mock.on, "%s", o->privacy ? o->privacy->on[o->privacy->on_cnt - 1] : "");
     for (enum deploy_stage s = DEPLOY_BUILDING; s <= DEPLOY_WAITING; s++) {
         o->stage(o->self, s, "");
         assert_true(progress_has(stages[s]));
@@ -382,6 +385,9 @@ static void deployments_and_workloads_have_a_status(void **unused)
     returns("{'name':'n'}", call("deploy", "{'path':'folder','name':'n','days':9,'public':true}"));
     assert_true(mock.deploy.space == 4 && mock.deploy.days == 9 && mock.deploy.is_public &&
                 mock.deploy.gateway == sdk.gateway);
+    assert_true(!mock.deploy.privacy && !mock.deploy.ask);
+    returns("{'name':'n'}", call("deploy", "{'path':'folder','name':'n','on':['recommended','12345678']}"));
+    assert_string_equal(mock.on, "12345678");
     assert_true(bytes_are("output", "folder") && bytes_are("log", "log"));
     returns("{'name':'d'}", call("status", "{'deployment':'d'}"));
     returns("{'deployments':[{'name':''},{'name':'b'}],'workloads':[{'id':'ab00", call("status", "{}"));

@@ -199,7 +199,7 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
                 "days max_fee mode requirements base image_publisher "},
         {"wait", " workload check "},
         {"cancel", " workload "},
-        {"deploy", " path name public days force "},
+        {"deploy", " path name public days force on "},
         {"status", " workload file deployment "}};
     char name[20], word[24];
     int used;

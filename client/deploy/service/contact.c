@@ -154,6 +154,8 @@ int contact_ask(struct contact *c, enum service_request kind, struct dsdn_view b
         uint64_t generation = answers[i].status.probe.generation;
         if (generation > s->generation && generation < agent_now(s->client) + DSDN_DAY_MS)
             s->generation = generation;
+        if (!rc && contact_reached(&answers[i]) && answers[i].status.probe.role != SERVICE_ENDED)
+            owned_note_running(s, answers[i].node);
     }
     return rc;
 }

@@ -72,6 +72,10 @@ static int describe_node(struct contact *c, const struct contact_answer *answer,
 {
     enum slot_calls calls = SLOT_CALLS_UNCHECKED;
     *node = (struct services_node){.answers = contact_reached(answer), .status = answer->status};
+    const struct consent consent = owned_consent(c->service);
+    const uint8_t *key = consent_operator_of(c->service->client, answer->node);
+    if (key) memcpy(node->operator, key, 32);
+    node->is_chosen = consent_allows(c->service->client, &consent, answer->node);
     int rc = node->answers ? contact_check_node(c, answer->node, &calls, error) : DSDN_OK;
     if (*c->service->version.outbound)
         node->outbound = calls == SLOT_CALLS_ALLOWED ? "allowed" : calls == SLOT_CALLS_REFUSED ? "refused" : "not checked";
@@ -102,6 +106,7 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
                    s->name, s->name);
     else if (!r->is_being_changed)
         owned_warn_of_key(s);
+    if (!r->is_being_changed) owned_warn_of_operators(s);
     if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
     owned_write_link(s, r->data_link);
     if (owned_has_bucket(s, SERVICE_RESCUE_BUCKET)) write_link_of(s, SERVICE_RESCUE_BUCKET, r->rescued_link);

@@ -399,6 +399,7 @@ int services_restore(struct dsdn *client, const struct deploy_options *options,
     int rc = owned_open_current(&s, client, options, error);
     if (!rc) rc = find_source(&s, &r, wish->when, error);
     if (!rc) rc = choose_code(&s, &r, wish, &earlier, error);
+    if (!rc) rc = owned_check_places(&s, r.folder ? OWNED_NEW_CONTENT : OWNED_NOTHING_NEW, error);
     if (!rc) rc = restore(&s, &r, error);
     memcpy(wish->undo, r.undo, sizeof r.undo);
     wish->code_ms = r.code ? r.code->time_ms : 0;

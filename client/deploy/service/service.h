@@ -24,6 +24,8 @@ struct services_report {
     struct services_node {
         bool answers;
         struct service_status status;
+        uint8_t operator[32];
+        bool is_chosen;   /* its operator is, by the owner or by the network's recommendation */
         uint64_t ends_ms; /* of its contract; 0: that is over */
         const char *outbound; /* "allowed", "refused" or "not checked"; NULL: the service calls no hosts */
     } nodes[SERVICE_NODES_MAX];

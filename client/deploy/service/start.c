@@ -33,13 +33,12 @@ static bool has_volumes(struct dsdn_view manifest)
            strcmp(m.entrypoint[0], DSDN_GUEST_VOLUMES_GUARD) == 0;
 }
 
-/* It has no key. */
+/* It has no key and no secrets. */
 static struct service_body body_of(const struct owned *s)
 {
     const struct service_version *v = &s->version;
     const struct deployment *d = &s->deployment;
     struct service_body body = {.manifest = {v->manifest, v->manifest_len},
-                                .secrets = {s->secrets.bytes, s->secrets.len},
                                 .memory_mb = (uint32_t)v->memory_mb,
                                 .processors = (uint8_t)v->processors,
                                 .outbound = v->outbound,
@@ -67,6 +66,8 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
 {
     const struct deployment *d = &s->deployment;
     struct service_body body = body_of(s);
+    int rc = owned_secrets_for_places(s, &body.secrets, error);
+    if (rc) return rc;
     s->generation = MAX(s->generation + 1, agent_now(s->client));
     s->has_come_up = s->lacked_memory = false;
     *s->conflicts = 0;
@@ -74,8 +75,8 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
     memcpy(header.name, s->label, sizeof header.name);
     memcpy(header.places, d->service.places, sizeof header.places);
     memcpy(body.data_seed, s->data_key.secret, sizeof body.data_seed);
-    int rc = service_description_seal(&header, header.place_cnt ? &body : NULL,
-                                      s->client->follower.genesis.hash, &s->client->key, sealed, len, error);
+    rc = service_description_seal(&header, header.place_cnt ? &body : NULL,
+                                  s->client->follower.genesis.hash, &s->client->key, sealed, len, error);
     sodium_memzero(&body, sizeof body);
     return rc;
 }

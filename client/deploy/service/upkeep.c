@@ -73,7 +73,7 @@ static int examine(struct owned *s, struct condition *condition, struct dsdn_err
 
 static bool changes_nothing(const struct owned *s, const struct slot_plan *plan)
 {
-    bool same = !plan->cost && plan->cnt == s->listed.place_cnt;
+    bool same = !plan->cost && !s->has_new_choice && plan->cnt == s->listed.place_cnt;
     for (uint32_t i = 0; i < plan->cnt; i++) same = same && plan->choices[i].candidate.listed;
     return same;
 }
@@ -105,6 +105,7 @@ static int avoid_loss(struct owned *s, const struct condition *c, struct slot_pl
     const bool has_new_secrets = s->running && bucket_key_compare(stored, used) != 0;
     int rc = has_new_secrets || leaves_active_node(plan, c) ? owned_check_stop(s, refusal) : DSDN_OK;
     if (!s->was_refused) return rc ? client_fail(error, refusal) : DSDN_OK;
+    if (s->options.privacy) return client_fail(error, refusal); /* --on may rule the active node out */
     if (has_new_secrets) {
         const bool is_current = s->running->header.generation == c->generation;
         if (!is_current || used.len > s->secrets.cap) return client_fail(error, refusal);
@@ -197,6 +198,8 @@ static int renew(struct dsdn *client, const struct deploy_options *options, bool
     int rc = owned_open_current(&s, client, options, error);
     s.unattended = unattended;
     s.seeks_calls = !unattended;
+    s.only_renews = !options->privacy;
+    if (!rc && options->privacy) rc = owned_check_running(&s, error);
     if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
     if (c.serves) owned_warn_of_room(&s);

@@ -136,7 +136,7 @@ operations! {
         mode: &str, requirements: impl AsRef<Path> + Serialize, base: &str, image_publisher: &str
     }
     Wait { check: bool }
-    Deploy { name: &str, public: bool, days: u32, force: bool }
+    Deploy { name: &str, public: bool, days: u32, force: bool, on: &[&str] }
 }
 
 impl<T> Request<'_, op::Connect, T> {
