@@ -1,4 +1,5 @@
 /* files.c: `upload`, `put`, `get`, `list` and `delete`. */
+#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/versions.h"
 
@@ -261,6 +262,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
     if (!rc) client_describe_file(note_action("download"), &info);
     session_note_file(s, object);
     if (!rc && path[strlen(path) - 1] == '/') agent_info(s->client, "%s", info.name);
+    if (!rc && !by_object && !o->dry_run) rc = outdated_check(s->client, s->owner, error);
     return output.code ? client_fail(error, &output) : rc;
 }
 
@@ -404,11 +406,12 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
     if (!rc) {
         rc = list_from_log(&s, with_buckets, error);
     } else if (!o->all && (dsdn_error_exit(rc) <= 2 || rc == DSDN_E_INCOMPLETE)) {
-        fprintf(stderr, spoken("warning: listing cached names only, because the log cannot be read: %.*s"),
-                (int)dsdn_shown(error->message, strlen(error->message)), error->message);
-        fputc('\n', stderr);
+        const struct dsdn_error why = *error;
         client_describe_bool(answer_details(), "cached", true);
         rc = client_files_each(s.home, print_cached, options, error);
+        if (!rc)
+            rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
+                           "these are cached names only, because the log cannot be read: %s", why.message);
     }
     return session_close(&s, rc);
 }

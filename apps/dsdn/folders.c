@@ -1,5 +1,6 @@
 /* folders.c: `sync`, `mv` and `share`, and `upload`, `get` and `delete` for buckets. */
 #include "apps/dsdn/backup_keys.h"
+#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/bucket_settings.h"
@@ -105,6 +106,13 @@ static void warn_if_emptied(const struct visit *v)
                    v->place.name);
 }
 
+static int check_outdated(struct visit *v, struct dsdn_error *error)
+{
+    const struct options *o = v->session.options;
+    if (o->at || o->versions.id || o->dry_run) return DSDN_OK;
+    return outdated_check(v->session.client, v->place.id.owner, error);
+}
+
 static int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -125,7 +133,8 @@ static int command_sync(void *options, const struct cli_arguments *arguments, st
     if (!rc) rc = folder_resolve(&v.folders, from, FOLDER_PREFIX, &v.place, error);
     if (!rc) rc = folder_receive(&v.folders, &v.place, to, error);
     if (!rc) warn_if_emptied(&v);
-    return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
+    if (!rc) rc = visit_finish(&v, false, error);
+    return visit_close(&v, rc ? rc : check_outdated(&v, error));
 }
 
 /* ---- get ---- */
@@ -175,7 +184,7 @@ int get_from_bucket(const struct options *o, const char *address, struct dsdn_er
         rc = dsdn_fail(error, DSDN_E_USAGE, "\"%s\" cannot be a file's name; choose one with -o", name);
     if (name && !rc) rc = v.place.is_folder ? get_folder(&v, name, error) : get_key(&v, name, error);
     free(name);
-    return visit_close(&v, rc);
+    return visit_close(&v, rc ? rc : check_outdated(&v, error));
 }
 
 /* ---- rm, mv and share ---- */

@@ -297,8 +297,12 @@ static int purge(struct call *c, struct dsdn_error *error)
         rc = list_snapshots(c, error);
     }
     if (!rc && report.locked_bytes) rc = report_locks(c, error);
-    if (rc || !report.spared_packs) return rc;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "some old packs are in use, or were written elsewhere within a day; purge again later");
+    if (rc) return rc;
+    if (report.spared_packs)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "some old packs are in use, or were written elsewhere within a day; purge again later");
+    if (!usage.versions && !(report.snapshot_bytes && c->visit.place.bucket)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes still have old data, as reported above; remove those %s, and purge again",
+                     !usage.versions ? "snapshots" : report.snapshot_bytes ? "versions and snapshots" : "versions");
 }
 
 /* ---- the command ---- */

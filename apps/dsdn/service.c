@@ -344,7 +344,7 @@ static int erase(struct session *s, const struct deploy_options *options, struct
 
 static int download(const struct options *o, const char *name, struct dsdn_error *error)
 {
-    char link[SERVICES_LINK_CAP], moment[SERVICES_MOMENT_CAP];
+    char link[SERVICES_LINK_CAP] = "", moment[SERVICES_MOMENT_CAP];
     struct options get = *o;
     struct session s;
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name a folder for the files with -o");
@@ -355,7 +355,11 @@ static int download(const struct options *o, const char *name, struct dsdn_error
                    : services_save(s.client, &options, link, error);
     rc = session_close(&s, rc);
     if (o->at) get.at = moment;
-    return rc ? rc : get_from_bucket(&get, link, error);
+    if (rc != DSDN_E_INCOMPLETE || o->at || !*link) return rc ? rc : get_from_bucket(&get, link, error);
+    const struct dsdn_error unsaved = *error;
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    rc = get_from_bucket(&get, link, error);
+    return rc ? rc : client_fail(error, &unsaved);
 }
 
 static int discard(const struct options *o, const struct cli_arguments *arguments, struct dsdn_error *error)

@@ -225,8 +225,7 @@ static int check_snapshot(struct checking *x, struct dsdn_error *error)
         x->is_measured = !rc;
         return rc;
     }
-    folder_warn(x->f, x->choice->top->name, "no file was measured or restored: %s", why.message);
-    return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "no file was measured or restored: %s", why.message);
 }
 
 /* ---- the standard ---- */

@@ -821,7 +821,7 @@ static int put_files(struct dsdn *a, const struct upload_file *files, uint32_t c
     if (rc && rc != DSDN_E_INTERRUPTED && files[g.current].source) dsdn_error_at(error, files[g.current].source, DSDN_NO_OFFSET);
     for (uint32_t i = 0; i < g.cnt; i++) {
         struct sending *s = &g.files[i];
-        if (!rc && s->attempt) client_upload_warn_if_changed(a, s->put.path, s->fd, &s->file);
+        if (!rc && s->attempt) rc = client_upload_check_unchanged(a, s->put.path, s->fd, &s->file, error);
         if (!rc && files[i].object) memcpy(files[i].object, s->noted, 32);
         if (s->fd >= 0) close(s->fd);
         free(s->census.census.nodes);

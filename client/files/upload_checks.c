@@ -42,17 +42,18 @@ void client_upload_warn_if_hiding(struct dsdn *client, const struct dsdn_put_opt
     client_names_close(&names);
 }
 
-void client_upload_warn_if_changed(const struct dsdn *client, const char *path, int fd,
-                                   const struct stat *before)
+int client_upload_check_unchanged(const struct dsdn *client, const char *path, int fd,
+                                  const struct stat *before, struct dsdn_error *error)
 {
     struct stat now;
-    if (fd < 0 || fstat(fd, &now) != 0) return;
+    if (fd < 0 || fstat(fd, &now) != 0) return DSDN_OK;
     if (now.st_size > before->st_size)
         agent_warn(client, "warning: %s grew during the upload; its first %" PRIu64 " bytes are stored", path,
                    (uint64_t)before->st_size);
     else if (now.st_mtim.tv_sec != before->st_mtim.tv_sec || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec)
-        agent_warn(client,
-                   "warning: %s changed during the upload, so the stored version may be outdated or mixed; "
-                   "upload it again",
-                   path);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%.200s changed during the upload, so the stored version may be outdated or mixed; "
+                         "upload it again",
+                         path);
+    return DSDN_OK;
 }

@@ -12,8 +12,9 @@ int client_upload_check_secret(const struct dsdn_put_options *put, int fd, struc
 /* client_upload_warn_if_hiding warns if an empty file takes the name of one that has content. */
 void client_upload_warn_if_hiding(struct dsdn *client, const struct dsdn_put_options *put);
 
-/* client_upload_warn_if_changed compares the file with its status from before it was read. */
-void client_upload_warn_if_changed(const struct dsdn *client, const char *path, int fd,
-                                   const struct stat *before);
+/* client_upload_check_unchanged compares the file with its status from before it was read.  INCOMPLETE: it was
+ * rewritten.  A file that has grown gives only a warning, since its beginning is stored. */
+int client_upload_check_unchanged(const struct dsdn *client, const char *path, int fd,
+                                  const struct stat *before, struct dsdn_error *error);
 
 #endif

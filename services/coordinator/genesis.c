@@ -2,6 +2,7 @@
 
 #include "adapters/avail.h"
 #include "adapters/block_time.h"
+#include "adapters/clear_text.h"
 #include "adapters/primary.h"
 #include "log/key_file.h"
 #include "log/timing/block_time.h"
@@ -103,7 +104,8 @@ int genesis_open_primary(const struct genesis_options *o, struct genesis_primary
                                            .without_retries = true};
     struct dsdn_da_height height;
     memcpy(options.ns, o->ns, DSDN_NAMESPACE_LEN);
-    int rc = dsdn_primary_open(&options, &p->da, error);
+    int rc = dsdn_clear_text_check(o->da, o->token_file, error);
+    if (!rc) rc = dsdn_primary_open(&options, &p->da, error);
     if (rc) return rc;
     if (p->da->token_readable) notify(o, false, "other users can read the token in %s; run chmod 600 on it", o->token_file);
     if (p->da->token_exposed) notify(o, true, "warning: " DSDN_DA_TOKEN_EXPOSED, p->da->name);

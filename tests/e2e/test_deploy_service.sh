@@ -40,6 +40,8 @@ says "No module named 'absent_module'" err
 pays_for 0
 
 echo "== secrets, before the first deployment"
+echo 'URL=pg://app:$PASSWORD@db' >counter/.env
+refuses 1 "single quotes" dsdn secret set counter --from counter/.env
 printf 'GREETING="Good day"\nSPARE=1\n' >counter/.env
 ends 0 dsdn secret set counter --from counter/.env
 ends 0 elsewhere secret list counter --json

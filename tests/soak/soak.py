@@ -82,6 +82,7 @@ class Soak:
         self.options, self.records = options, records
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("DSDN_", "DA_", "XDG_"))}
         environment.update(PATH=f"{options.bin}:{os.environ['PATH']}", LANG="C", LC_ALL="C", DSDN_NO_CACHE="1")
+        environment["DA_ALLOW_PLAIN_HTTP"] = "1"  # all hosts share one Celestia node
         environment["XDG_CACHE_HOME"] = os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache"))  # it has the images
         self.network = Network(options.folder, records, environment, periods_of(options))
         self.payments = Payments(self.network, options.rate)

@@ -173,8 +173,9 @@ static int prepare_download(struct contact *c, struct dsdn_error *error)
     int rc = save(c, &why);
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
     if (rc)
-        agent_warn(s->client, TR(s->client, "warning: you get /data as it was last saved: %s"), why.message);
-    return rc ? DSDN_OK : await_rows(c, error);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "this is /data as it was last saved, without later changes: %s",
+                         why.message);
+    return await_rows(c, error);
 }
 
 int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],

@@ -44,7 +44,7 @@ struct services_report {
 /* NOT_FOUND: it has neither a deployment nor contracts nor data. */
 int services_report(struct dsdn *client, const struct deploy_options *options, struct services_report *report,
                     struct dsdn_error *error);
-/* services_save has a running service save /data, and only warns if it cannot.  NOT_FOUND: there is none. */
+/* services_save has a running service save /data.  NOT_FOUND: none.  INCOMPLETE: `link`, if set, has the last save. */
 int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],
                   struct dsdn_error *error);
 
