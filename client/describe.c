@@ -140,6 +140,7 @@ void client_describe_file_status(struct dsdn_text *t, const struct dsdn_file_sta
         dsdn_text_null(t);
     }
     if (!verified) return;
+    client_describe_bool(t, "sampled", true);
     dsdn_text_member_u64(t, "challenged", status->challenged);
     dsdn_text_member_u64(t, "passed", status->passed);
     dsdn_text_member_u64(t, "copies_verified", status->verified);

@@ -5,6 +5,7 @@
 #include "net/lines.h"
 #include "services/host/bucket_ahead.h"
 #include "services/host/bucket_census.h"
+#include "services/host/bucket_parts.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/payer.h"
 #include "services/host/tracker.h"
@@ -99,8 +100,6 @@ struct remote_label {
     char text[24];
 };
 struct remote_label remote_label(uint64_t pack, uint64_t volume);
-/* For a container or a volume. */
-bool remote_is_of_bucket(const struct dsdn_row_object *o, const struct bucket_id *bucket);
 /* The row of a pack's container, even one that is gone; or DSDN_NO_ROW. */
 uint32_t remote_container_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack);
 /* The row of a pack's chunk, even one that is to go; or DSDN_NO_ROW. */

@@ -9,6 +9,7 @@
 #include "sinks/transfer/client.h"
 #include "sinks/transfer/credit.h"
 #include "sinks/transfer/midstate_file.h"
+#include "sinks/transfer/witness.h"
 
 #include <sys/param.h>
 
@@ -157,6 +158,7 @@ struct dsdn_client {
     const struct transfer *subject; /* of the latest output */
     struct piece_fetch *pieces, *pieces_gone;
     struct dsdn_meter meter;
+    struct dsdn_witness witness;
     struct dsdn_voucher voucher;
     bool has_vouched;
 };

@@ -312,6 +312,17 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
 
 /* ---- what came ---- */
 
+void dsdn_client_witness(struct dsdn_client *c, struct dsdn_witness witness)
+{
+    c->witness = witness;
+}
+
+static void tell_witness(const struct dsdn_client *c, const struct request *r)
+{
+    if (c->witness.failed && r->transfer->what == FETCH)
+        c->witness.failed(c->witness.self, r->transfer->chunk, c->peers[r->peer].node);
+}
+
 void dsdn_client_again(struct dsdn_client *c, const struct request *r)
 {
     struct transfer *t = r->transfer;
@@ -428,6 +439,7 @@ static bool leaf_came(struct dsdn_client *c, const struct request *r, const stru
     char why[WHY];
     snprintf(why, sizeof why, "leaf %u does not match its hash", r->item);
     t->status.wrong++;
+    tell_witness(c, r);
     if (!holder_of(r)->out && !t->rootless) accuse(c, r, a); /* once is enough */
     dsdn_client_vain(c, r, true, DSDN_E_PROOF, why);
     dsdn_client_again(c, r);
@@ -450,6 +462,7 @@ static void leaves_came(struct dsdn_client *c, const struct request *r, const st
             return;
         }
     }
+    tell_witness(c, r);
     dsdn_client_vain(c, r, true, DSDN_E_PROOF, "its leaf hashes do not match the leaf root");
     dsdn_client_again(c, r);
 }
@@ -509,6 +522,7 @@ static void refused(struct dsdn_client *c, const struct request *r, const struct
 {
     char why[WHY];
     bool lost = a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_PUT;
+    if (a->status == DSDN_STATUS_ABSENT || a->status == DSDN_STATUS_FAILED) tell_witness(c, r);
     if (a->status == DSDN_STATUS_BUSY) {
         dsdn_client_busy(c, r, a->wait_ms);
     } else if (a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_GET && may_have_other_leaves(r)) {

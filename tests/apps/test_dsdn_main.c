@@ -122,6 +122,7 @@ static const struct field fields[] = {
     OWN("list", CLI_FLAG, 0, 0),
     OWN("endpoint", CLI_TEXT, 0, 0),
     OWN("deleted", CLI_FLAG, 0, 0),
+    OWN("restart", CLI_FLAG, 0, 0),
     PLAIN("deleted", versions.deleted),
     PLAIN("versions", versions.all),
     PLAIN("version-id", versions.id),

@@ -136,5 +136,5 @@ says "0 of 1 copies, 0 zones: the others are on nodes that do not respond"
 says "unreachable  node"
 wait $verify
 [ $? = 3 ] || fail "verify of a silent node: $(cat verify)"
-says "0 of 1 copies of the file are confirmed" verify
+says "a sample of one block each: 0 of 1 copies of the file" verify
 exit $failed
