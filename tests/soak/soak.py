@@ -138,7 +138,6 @@ class Soak:
         steps += [(self.payments.name, self.payments.pause, self.payments.step)]
         steps += [("nonces", 0.5, partial(self.payments.watch, host)) for host in self.network.validators]
         steps += [("progress", 300, self.say_progress)]
-        steps += [("rescue", 180, self.service.collect_rescued)] if self.service else []
         steps += [("replacement", 5, self.replace_host)] if self.options.replace else []
         pause = min(max(seconds / 1000, 5), 120)
         steps += [("samples", pause, partial(sample, host, records)) for host in self.network.hosts.values()]

@@ -234,6 +234,7 @@ int contact_find_active(struct contact *c, struct contact_answer *found, struct 
         bool may_take_over = false;
         for (uint32_t i = 0; i < s->listed.place_cnt; i++)
             may_take_over |= answers[i].status.probe.role != SERVICE_ENDED;
+        if ((rc = contact_settle_outdated(c, answers, s->listed.place_cnt, error))) break;
         if (!may_take_over || clock_ticks() > end)
             return dsdn_fail(
                 error, DSDN_E_IO,

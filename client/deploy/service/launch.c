@@ -291,6 +291,7 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
                "%s runs with %u MiB of memory, and later deployments begin with that; `memory` sets another size"),
             s->name, (unsigned)s->version.memory_mb);
     owned_warn_of_lost_files(s);
+    owned_tell_one_disk(s);
     rc = owned_lock_out(s, error);
     *d = s->deployment;
     d->has_no_port = s->version.has_no_port;

@@ -68,6 +68,7 @@ struct owned {
     bool only_renews;       /* a plan may keep a node whose operator was never chosen */
     bool has_new_choice;    /* of operators, which is not committed yet */
     bool has_declined;      /* a question about an operator, so no other is put */
+    const struct services_consent *consent; /* NULL: the command gives up no confirmed write */
     bool is_left_down;      /* by the last owned_while_stopped */
     bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */
 
@@ -209,13 +210,15 @@ void owned_warn_of_operators(const struct owned *s);
 /* owned_choose plans with nodes of chosen operators that answer, and states the price.  It pays nothing. */
 int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error);
 
-/* ---- terms.c; both work within a call ---- */
+/* ---- terms.c; the first two work within a call ---- */
 
 /* owned_fit_max_cost sets the version's `max_price` and `save_limit` so that they keep to `max_cost`, with
  * nodes that cost up to `price` today.  INCOMPLETE: no values do. */
 int owned_fit_max_cost(struct owned *s, uint64_t price, struct dsdn_error *error);
 /* INCOMPLETE, USAGE: the network or the settings cannot give the deployment's tier. */
 int owned_check_tier(const struct owned *s, struct dsdn_error *error);
+/* Says what a service without a standby risks. */
+void owned_tell_one_disk(const struct owned *s);
 
 /* ---- funds.c: the space of /data.  Those without `error` work within a call. ---- */
 
@@ -266,6 +269,7 @@ int owned_check_layers(const struct owned *s, struct dsdn_error *error);
 
 /* report.c */
 void owned_write_link(const struct owned *s, char link[SERVICES_LINK_CAP]);
+void owned_warn_of_moves(const struct owned *s, const struct service_status *active);
 void owned_warn_of_data(const struct owned *s, const struct service_status *active);
 /* Has the active node save /data, and waits for that. */
 int owned_save(struct owned *s, struct dsdn_error *error);

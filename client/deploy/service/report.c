@@ -47,6 +47,12 @@ static void add_contracts(const struct owned *s, struct services_report *r)
     }
 }
 
+void owned_warn_of_moves(const struct owned *s, const struct service_status *active)
+{
+    if (*active->unsafe && s->deployment.service.place_cnt > 1)
+        agent_warn(s->client, TR(s->client, "warning: a move of %s can lose synced writes, because %s"), s->name, active->unsafe);
+}
+
 void owned_warn_of_data(const struct owned *s, const struct service_status *active)
 {
     const struct dsdn *a = s->client;
@@ -94,6 +100,9 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     for (uint32_t i = 0; i < s->listed.place_cnt; i++)
         if ((rc = describe_node(c, &answers[i], &r->nodes[i], error))) return rc;
     if (r->active >= 0) owned_warn_of_data(s, &answers[r->active].status);
+    if (r->active >= 0) owned_warn_of_moves(s, &answers[r->active].status);
+    const struct contact_answer *outdated = contact_find_outdated(answers, s->listed.place_cnt);
+    r->outdated = outdated ? (int)(outdated - answers) : -1;
     add_contracts(s, r);
     r->state = state_of(r);
     r->data_balance = owned_data_balance(s);

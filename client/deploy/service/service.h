@@ -31,6 +31,7 @@ struct services_report {
     } nodes[SERVICE_NODES_MAX];
     bool is_being_changed;   /* by another command of this home */
     bool is_down;            /* it should run, but no node that answers has it */
+    int outdated;            /* the node that `service take-over` would start it on; -1: it needs none */
     int active;              /* an index of those, or -1 */
     uint64_t ends_ms, price; /* of all contracts, in base units for an hour */
     uint32_t memory_mb;
@@ -107,6 +108,19 @@ bool services_exists(struct dsdn *client, const struct deploy_options *options);
 
 /* start.c: restarts the program and its workers in their guest, and waits until they are healthy. */
 int services_restart(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
+
+/* ---- take_over.c ---- */
+
+/* `ask` fails unless the owner gives up the writes after that time of day, or with 0 all of them. */
+struct services_consent {
+    int (*ask)(void *self, uint64_t kept_ms, struct dsdn_error *error);
+    void *self;
+};
+
+/* services_take_over starts a service whose newest writes are only on a node that does not answer.  It rents
+ * nodes if none has the service.  USAGE: the service runs. */
+int services_take_over(struct dsdn *client, const struct deploy_options *options,
+                       const struct services_consent *consent, struct dsdn_error *error);
 
 /* ---- secrets.c ---- */
 

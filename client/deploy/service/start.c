@@ -270,12 +270,12 @@ static int judge(struct starting *w, uint32_t i, struct dsdn_error *error)
     return status->running == w->generation ? try_server(w, answer, error) : watch_crashes(w, answer, error);
 }
 
-/* The node that neither serves nor stands by, or NULL. */
+/* The node that neither serves nor could take over, or NULL. */
 static const struct contact_answer *find_unready(const struct starting *w)
 {
     for (uint32_t i = 0; i < w->cnt; i++)
         if (w->answers[i].status.probe.role != SERVICE_SERVING &&
-            w->answers[i].status.probe.role != SERVICE_STANDBY)
+            (w->answers[i].status.probe.role != SERVICE_STANDBY || w->answers[i].status.is_outdated))
             return &w->answers[i];
     return NULL;
 }
@@ -307,6 +307,7 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
         if ((rc = follow_places(&w, error))) break;
         rc = contact_ask(c, SERVICE_STATUS, NO_BODY, w.answers, w.cnt, error);
         for (uint32_t i = 0; i < w.cnt && !rc; i++) rc = judge(&w, i, error);
+        if (!rc) rc = contact_settle_outdated(c, w.answers, w.cnt, error);
         unready = find_unready(&w);
         if (rc || (w.answered_ms && (!unready || clock_ticks() - w.answered_ms > STANDBY_MS))) break;
         if (unready) tell_waiting(&w, unready);
@@ -321,6 +322,8 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
         if (*w.answers[i].status.unhealthy)
             agent_warn(s->client, TR(s->client, "warning: %s is not healthy: %s; `dsdn logs %s` shows why"),
                        s->name, w.answers[i].status.unhealthy, s->name);
+    for (uint32_t i = 0; i < w.cnt && !rc; i++)
+        if (service_is_active(w.answers[i].status.probe.role)) owned_warn_of_moves(s, &w.answers[i].status);
     if (!rc && unready)
         agent_warn(s->client, TR(s->client, "warning: node %s cannot take over yet: %s"),
                    OWNED_NODE(unready->node), unready->status.waiting);

@@ -35,6 +35,7 @@ struct condition {
     uint64_t now_ms;
     uint8_t active[32];  /* zero: no node is */
     uint64_t generation; /* that runs there */
+    struct dsdn_error outdated; /* code 0: the service does not wait for its owner */
 };
 
 static void judge(const struct owned *s, const struct service_status *active, struct condition *c)
@@ -68,6 +69,8 @@ static int examine(struct owned *s, struct condition *condition, struct dsdn_err
     if (!rc) rc = contact_survey(&contact, answers, &active, error);
     if (!rc) judge(s, active < 0 ? NULL : &answers[active].status, condition);
     if (!rc && active >= 0) memcpy(condition->active, answers[active].node, 32);
+    const struct contact_answer *outdated = rc ? NULL : contact_find_outdated(answers, s->listed.place_cnt);
+    if (outdated) (void)owned_fail_outdated(s, &outdated->status, &condition->outdated);
     return contact_close(&contact, rc);
 }
 
@@ -203,6 +206,7 @@ static int renew(struct dsdn *client, const struct deploy_options *options, bool
     if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
     if (c.serves) owned_warn_of_room(&s);
+    if (!rc && c.outdated.code) rc = client_fail(error, &c.outdated); /* the silent node has to keep its place */
     if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, &refusal, error) : renew_idle(&s, &c, error);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt && !c.serves) keep_data(&s);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt) keep_searching(&s);
