@@ -94,7 +94,8 @@ static const struct cli_option rows[] = {
      "The first push creates it.", NULL},
     {"admin-from", 0, CLI_TEXT, "NETWORKS", AT(host.admin_from), 0, 0, CLI_ALL, "DSDN_ADMIN_FROM", NULL,
      "who may read /metrics besides this host: ADDRESS[/BITS],... or any\n"
-     "The same hosts may read the reason in /ready.", NULL},
+     "The same hosts may read the reason in /ready. On this host, only Prometheus, root and the gateway's user may, and not "
+     "through a proxy, unless the list has 127.0.0.1.", NULL},
     {"ack", 0, CLI_READ, "auto|spool|mirror|log|sealed", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool mirror log sealed",
      "answer a write once it is on this disk (spool), in the mirror, in the log, or there with its lock (sealed); auto: spool or mirror, "
      "and log for conditional writes (auto)\n"

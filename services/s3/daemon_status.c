@@ -163,7 +163,7 @@ static void answer_metrics(struct s3_daemon *d, struct dsdn_request *r)
     if (s3_daemon_is_admin(d, r))
         host_route_metrics(d, r);
     else
-        dsdn_answer_error(r, 403, "NOT_LOCAL", "metrics are only for this host and the networks of --admin-from");
+        dsdn_answer_error(r, 403, "NOT_LOCAL", "metrics are only for Prometheus, root and the gateway's user on this host, and for --admin-from");
 }
 
 /* Any other parameter makes it a request for a bucket. */

@@ -1,11 +1,12 @@
 /* link: --wrap=host_run --wrap=host_find_network --wrap=host_join --wrap=host_open_log --wrap=host_open_jobs
    --wrap=host_listen --wrap=host_listen_again --wrap=dsdn_follow_status --wrap=dsdn_service_tell
    --wrap=s3_directory_load_space_key --wrap=remote_open_on_host --wrap=remote_calls --wrap=remote_status
-   --wrap=remote_dates
+   --wrap=remote_dates --wrap=caller_is_direct
    --wrap=clock_ticks --wrap=clock_time --wrap=host_announce --wrap=remote_turn
    --wrap=dsdn_request_after
  * --wrap=space_list --wrap=remote_applied --wrap=space_requests_answer --wrap=host_route_metrics */
 /* The S3 daemon from its start to its end, on a network in memory.  The test is its host and its clock. */
+#include "net/caller.h"
 #include "tests/support/s3_rig.h"
 
 #include "net/service.h"
@@ -42,6 +43,12 @@ SUCCEEDS(host_find_network, (struct host * h, enum peering_program program, ERRO
 SUCCEEDS(host_join, (struct host * h, const struct dsdn_sign_key *key, ERROR))
 SUCCEEDS(host_open_log, (struct host * h, struct dsdn_shelf *shelf, ERROR))
 SUCCEEDS(host_open_jobs, (struct host * h, uint32_t threads, ERROR))
+
+/* The client is in the gateway's own process, which listens. */
+INSTEAD(bool, caller_is_direct, (int fd))
+{
+    return fd >= 0;
+}
 
 INSTEAD(uint64_t, clock_ticks, (void))
 {
