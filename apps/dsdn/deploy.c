@@ -375,6 +375,7 @@ static const struct cli_option open_options[] = {
     {.name = NULL}};
 
 static const struct cli_option exec_options[] = {
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "publish the input and the arguments although they seem to hold secrets"},
     {"input", 0, CLI_TEXT, "FILE", AT(work_input), .words = "FILE",
      .doc = "the program's standard input (default: the deployed one)"},
     {.name = NULL}};

@@ -259,6 +259,10 @@ static const struct cli_option sync_options[] = {
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), .doc = "compare files by their MD5, not by their time"},
     {.name = NULL}};
 
+static const struct cli_scope sync_scopes[] = {
+    {.options = "--allow-secrets", .only_with = "--public"},
+    {.options = NULL}};
+
 static const struct cli_scope share_scopes[] = {
     {.options = "--space", .only_with = "dsdn://"},
     {.options = NULL}};
@@ -273,9 +277,10 @@ const struct cli_command sync_command = {
            "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
            "warning says where.  With --delete, the status is 6 if another writer's changes stay; --keep-others accepts that, and\n"
            "--force discards them.",
-    .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
+    .options = {sync_options, overwrite_option, public_option, allow_secrets_option, no_ignore_option, cipher_option, at_option,
                 exclude_options, copies_option, erasure_option, tier_option, days_option, dry_run_option, space_option, gateway_option,
                 PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = sync_scopes,
     .run = command_sync,
 };
 

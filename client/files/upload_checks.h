@@ -6,8 +6,9 @@
 
 #include <sys/stat.h>
 
-/* client_upload_check_secret refuses to publish a key.  fd: the open file, or -1 for put->read. */
-int client_upload_check_secret(const struct dsdn_put_options *put, int fd, struct dsdn_error *error);
+/* client_upload_check_secrets refuses a public file that holds secrets.  It follows client_source_open. */
+int client_upload_check_secrets(const struct dsdn_options *client, const struct dsdn_put_options *put,
+                                struct dsdn_error *error);
 
 /* client_upload_warn_if_hiding warns if an empty file takes the name of one that has content. */
 void client_upload_warn_if_hiding(struct dsdn *client, const struct dsdn_put_options *put);

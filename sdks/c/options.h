@@ -55,7 +55,7 @@ struct sdk_options {
     uint64_t space, timeout, gas_price, read_budget, copies, days, offset, length;
     uint64_t nodes, steps, seconds, processes, memory, max_fee, time;
     bool is_public, replace, force, flush, recursive, all, deletes, checksum, no_ignore, dry_run, check, soft, full;
-    bool deleted, bypass_governance;
+    bool deleted, bypass_governance, allow_secrets;
     struct dsdn_json_document document; /* owns the strings */
 };
 

@@ -110,6 +110,8 @@ export interface ConnectOptions extends CallOptions {
 
 export interface StoreOptions extends CallOptions {
   public?: boolean;
+  /** Publishes also what the check for secrets refuses. */
+  allowSecrets?: boolean;
   cipher?: string;
   copies?: number;
   days?: number;
@@ -127,6 +129,8 @@ export interface RunOptions extends CallOptions {
   env?: Record<string, string>;
   dirs?: string[];
   seed?: string;
+  /** Publishes also what the check for secrets refuses. */
+  allowSecrets?: boolean;
   priority?: 'low' | 'normal' | 'high';
   /** This and the next three are for scripts and images. */
   mode?: 'exact' | 'fast';

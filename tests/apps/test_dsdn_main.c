@@ -155,6 +155,7 @@ static const struct field fields[] = {
     RANGE("timeout", timeout_s, 1, 31536000),
     PLAIN("wait", wait),
     PLAIN("allow-empty DSDN_ALLOW_EMPTY", allow_empty),
+    PLAIN("allow-secrets", allow_secrets),
     PLAIN("keep-others DSDN_KEEP_OTHERS", keep_others),
     PARSED("read-budget DSDN_READ_BUDGET"),
     RANGE("gas-price", gas_price, 1, 1000000000),

@@ -318,11 +318,23 @@ static void run_options_are_passed_on(void **unused)
     }
 }
 
-static void a_run_with_a_secret_gets_a_warning(void **unused)
+__typeof__(dsdn_run_workload) __real_dsdn_run_workload;
+
+static void a_run_with_a_secret_is_refused_unless_it_is_allowed(void **unused)
 {
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    static struct dsdn unopened;
+    static const char key[] = "-----BEGIN PRIVATE KEY-----";
+    const struct dsdn_run_options run = {
+        .struct_size = sizeof run, .program = "p", .input_bytes = key, .input_len = strlen(key)};
+    uint8_t workload[32];
     (void)unused;
-    returns("the input: it seems to hold keys",
-            call_with("run", "{'program':'p'}", "-----BEGIN PRIVATE KEY-----"));
+    assert_int_equal(__real_dsdn_run_workload(&unopened, &run, workload, &why), DSDN_E_USAGE);
+    assert_true(strstr(why.message, "the input: it seems to hold keys") && strstr(why.message, "allow_secrets"));
+    returns("", call_with("run", "{'program':'p'}", key));
+    assert_false(mock.run.allow_secrets);
+    returns("", call_with("run", "{'program':'p','allow_secrets':true}", key));
+    assert_true(mock.run.allow_secrets);
 }
 
 static void options_of_images_need_one(void **unused)
@@ -455,7 +467,7 @@ int main(void)
         TEST(balances_are_read_and_only_send_is_soft),
         TEST(file_options_are_passed_on),
         TEST(run_options_are_passed_on),
-        TEST(a_run_with_a_secret_gets_a_warning),
+        TEST(a_run_with_a_secret_is_refused_unless_it_is_allowed),
         TEST(options_of_images_need_one),
         TEST(waiting_times_out_in_each_state_and_checks_the_result),
         TEST(deployments_and_workloads_have_a_status),

@@ -4,6 +4,7 @@
 #ifndef DSDN_CLIENT_DEPLOY_SERVICE_SERVICE_H
 #define DSDN_CLIENT_DEPLOY_SERVICE_SERVICE_H
 
+#include "client/outgoing/dotenv.h"
 #include "client/deploy/deploy.h"
 #include "client/images/image.h"
 #include "sinks/service/request.h"
@@ -130,11 +131,6 @@ int services_change_secrets(struct dsdn *client, const struct deploy_options *op
                             const struct word_list *changes, struct dsdn_error *error);
 int services_list_secrets(struct dsdn *client, const struct deploy_options *options, struct word_list *names,
                           struct dsdn_error *error);
-
-/* dotenv.c: adds NAME=VALUE for each variable of a .env file.  MALFORMED names the line, not its text.
- * `doubtful` gets the names of those whose value has a $NAME, which is not replaced. */
-int dotenv_parse(const char *text, struct word_list *variables, struct word_list *doubtful,
-                 struct dsdn_error *error);
 
 /* ---- logs.c, exec.c ---- */
 

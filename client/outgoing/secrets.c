@@ -1,13 +1,12 @@
-#include "client/deploy/secrets.h"
+#include "client/outgoing/secrets.h"
 
-#include "client/deploy/layout.h"
-#include "client/deploy/service/service.h"
-#include "client/images/context.h"
+#include "client/outgoing/dotenv.h"
 #include "log/lines.h"
 #include "sinks/patterns/private_files.h"
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -16,10 +15,46 @@ enum {
     SECRET_MIN = 8, /* shorter values occur by chance */
     WORD_MAX = 19,
     NAME_CAP = 256,
-    DOTENV_MAX = 1 << 20
+    DOTENV_MAX = 1 << 20,
+    NAMELESS_MAX = 16 << 10
 };
 
 #define VALUE_OF "the value of "
+
+/* ---- names ---- */
+
+bool secrets_name_is(const char *const *patterns, const char *name)
+{
+    while (*patterns && fnmatch(*patterns, name, 0) != 0) patterns++;
+    return *patterns;
+}
+
+bool secrets_has_extension(const char *const *extensions, const char *path)
+{
+    const char *dot = strrchr(basename(path), '.');
+    while (dot && *extensions && strcasecmp(*extensions, dot) != 0) extensions++;
+    return dot && *extensions;
+}
+
+bool secrets_is_working_file(const char *name)
+{
+    static const char *const extensions[] = {".bak", ".conf", ".db",     ".dump",    ".ini",
+                                             ".log", ".old",  ".orig",   ".php",     ".sql",
+                                             ".swp", ".save", ".sqlite", ".sqlite3", NULL};
+    return secrets_has_extension(extensions, name) || name[strlen(name) - 1] == '~' ||
+           strstr(name, ".sql.gz");
+}
+
+size_t secrets_private_folder(const char *path)
+{
+    static const char *const folders[] = {PRIVATE_HISTORY, PRIVATE_LOGINS, NULL};
+    if (secrets_has_extension((const char *[]){".pub", NULL}, path)) return 0;
+    for (const char *part = path, *slash; (slash = strchr(part, '/')); part = slash + 1)
+        for (const char *const *folder = folders; *folder; folder++)
+            if (strlen(*folder) == (size_t)(slash - part) && strncmp(part, *folder, strlen(*folder)) == 0)
+                return (size_t)(slash + 1 - path);
+    return 0;
+}
 
 /* ---- well-known files ---- */
 
@@ -62,6 +97,23 @@ static const struct secret {
                {"credentials", "aws_secret_access_key", false},
                {"wp-config.php*", "DB_PASSWORD", false}};
 
+/* No site has these, because it leaves hidden files out.  A service may need them. */
+static const struct secret hidden[] = {{".netrc", "password", false},
+                                       {".npmrc", "_auth", false},
+                                       {".npmrc", "_password", false},
+                                       {".yarnrc.yml", "npmAuth", false},
+                                       {".pypirc", "password", false},
+                                       {".git-credentials", "@", false},
+                                       {".htpasswd", ":", false},
+                                       {".pgpass", ":", false},
+                                       {".my.cnf", "password", false},
+                                       {".s3cfg", "secret_key", false},
+                                       {".vault-token", "", false},
+                                       {".dev.vars", "=", false},
+                                       {".*_history", "", false},
+                                       {"config.json", "\"auths\"", false},
+                                       {"config", "client-key-data:", false}};
+
 /* A manual or a program that only quotes a key does not begin with it. */
 static int begins_with_key(const struct file_content *content, enum credential *found,
                            struct dsdn_error *error)
@@ -73,21 +125,37 @@ static int begins_with_key(const struct file_content *content, enum credential *
     return rc;
 }
 
-int secrets_examine(const char *const *names, const struct file_content *content, enum credential *found,
-                    struct dsdn_error *error)
+static int look_up(const struct secret *table, size_t cnt, const char *const *names,
+                   const struct file_content *content, enum credential *found, struct dsdn_error *error)
 {
     *found = CREDENTIAL_NONE;
-    for (const struct secret *s = secrets; s < secrets + sizeof secrets / sizeof *secrets && !*found; s++) {
+    for (const struct secret *s = table; s < table + cnt && !*found; s++) {
         const char *const *name = names;
-        while (*name && fnmatch(s->name, layout_last_part(*name), 0) != 0) name++;
+        while (*name && fnmatch(s->name, basename(*name), 0) != 0) name++;
         if (!*name || !content->size) continue;
         bool has_mark = !*s->mark;
         const int rc = file_content_search(content, &s->mark, 1, &has_mark, error);
         if (rc) return rc;
         if (has_mark) *found = s->is_certain ? CREDENTIAL_PRIVATE_KEY : CREDENTIAL_LIKELY;
     }
-    const bool is_page = strcmp(layout_extension(*names), ".html") == 0;
-    return *found || !content->size || is_page ? DSDN_OK : begins_with_key(content, found, error);
+    return DSDN_OK;
+}
+
+int secrets_examine(const char *const *names, const struct file_content *content, enum credential *found,
+                    struct dsdn_error *error)
+{
+    const bool is_page = secrets_has_extension((const char *[]){".html", NULL}, *names);
+    const int rc = look_up(secrets, sizeof secrets / sizeof *secrets, names, content, found, error);
+    return rc || *found || !content->size || is_page ? rc : begins_with_key(content, found, error);
+}
+
+int secrets_examine_hidden(const char *const *names, const struct file_content *content,
+                           enum credential *found, struct dsdn_error *error)
+{
+    const int rc = look_up(hidden, sizeof hidden / sizeof *hidden, names, content, found, error);
+    for (; *names && content->size; names++)
+        if (secrets_is_dotenv(basename(*names))) *found = CREDENTIAL_LIKELY;
+    return rc;
 }
 
 /* ---- the values of a .env ---- */
@@ -95,13 +163,13 @@ int secrets_examine(const char *const *names, const struct file_content *content
 bool secrets_is_template(const char *file_name)
 {
     static const char *const templates[] = {"*example*", "*sample*", "*template*", "*.dist", NULL};
-    return context_matches(templates, file_name);
+    return secrets_name_is(templates, file_name);
 }
 
 bool secrets_is_dotenv(const char *file_name)
 {
     static const char *const dotenvs[] = {PRIVATE_DOTENV, NULL};
-    return context_matches(dotenvs, file_name) && !secrets_is_template(file_name);
+    return secrets_name_is(dotenvs, file_name) && !secrets_is_template(file_name);
 }
 
 /* Capital and small letters count as the same. */
@@ -172,7 +240,7 @@ static bool is_secret(const char *variable)
 static bool names_file(const char *dotenv, const char *value)
 {
     char path[PATH_MAX];
-    const int folder_len = *value == '/' ? 0 : (int)(layout_last_part(dotenv) - dotenv);
+    const int folder_len = *value == '/' ? 0 : (int)(basename(dotenv) - dotenv);
     return snprintf(path, sizeof path, "%.*s%s", folder_len, dotenv, value) < PATH_MAX &&
            access(path, F_OK) == 0;
 }
@@ -252,6 +320,30 @@ int secrets_read_dotenv(struct secret_values *values, const char *path, const ch
     return failed ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for secrets") : DSDN_OK;
 }
 
+static bool is_word(const char *text)
+{
+    size_t len = 0;
+    while (isalpha((unsigned char)text[len])) len++;
+    return !text[len] && len <= WORD_MAX;
+}
+
+int secrets_reads_as_dotenv(const struct file_content *content, bool *found, struct dsdn_error *error)
+{
+    struct word_list variables = {0}, doubtful = {0};
+    char text[NAMELESS_MAX + 1] = "";
+    *found = false;
+    if (content->size > NAMELESS_MAX) return DSDN_OK;
+    int rc = file_content_read(content, 0, (uint8_t *)text, (size_t)content->size, error);
+    const bool is_dotenv =
+        !rc && strlen(text) == content->size && !dotenv_parse(text, &variables, &doubtful, NULL);
+    for (size_t i = 0; is_dotenv && i < variables.cnt; i++)
+        *found |= is_secret(variables.items[i]) && !is_word(strchr(variables.items[i], '=') + 1);
+    if (variables.failed) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for secrets");
+    word_list_free(&variables);
+    word_list_free(&doubtful);
+    return rc;
+}
+
 bool secrets_is_whole_file(const struct secret_values *values, size_t i)
 {
     return strncmp(values->labels.items[i], VALUE_OF, strlen(VALUE_OF)) != 0;
@@ -259,10 +351,7 @@ bool secrets_is_whole_file(const struct secret_values *values, size_t i)
 
 bool secrets_is_word(const struct secret_values *values, size_t i)
 {
-    const char *text = values->texts.items[i];
-    size_t len = 0;
-    while (isalpha((unsigned char)text[len])) len++;
-    return !text[len] && len <= WORD_MAX;
+    return is_word(values->texts.items[i]);
 }
 
 void secret_values_free(struct secret_values *values)

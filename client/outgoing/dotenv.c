@@ -1,13 +1,20 @@
-/* dotenv.c: the .env files of applications.  Unlike our own settings, their values may have escapes and span
- * lines. */
-#include "client/deploy/service/service.h"
+#include "client/outgoing/dotenv.h"
 
-#include "client/deploy/settings.h"
-
+#include <ctype.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define BLANKS " \t\r"
+
+size_t variable_name_len(const char *text)
+{
+    size_t len = 0;
+    while (isalpha((unsigned char)text[len]) || text[len] == '_' ||
+           (len && isdigit((unsigned char)text[len])))
+        len++;
+    return len;
+}
 
 static const char *skip_blanks(const char *at)
 {

@@ -1,15 +1,15 @@
-#include "client/deploy/surroundings.h"
+#include "client/outgoing/surroundings.h"
 
-#include "client/deploy/layout.h"
-#include "client/images/context.h"
 #include "log/array.h"
 #include "log/io.h"
+#include "log/typed.h"
 #include "sinks/patterns/private_files.h"
-#include "views/report.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -25,6 +25,18 @@ struct original {
     bool is_hashed;
 };
 
+void surroundings_warn(const struct surroundings *s, const char *format, ...)
+{
+    char text[2 * PATH_MAX];
+    va_list arguments;
+    if (!s->client || !s->client->notice) return;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    text[dsdn_shown(text, strlen(text))] = 0;
+    s->client->notice(s->client->self, DSDN_NOTICE_WARNING, text);
+}
+
 /* ---- learning ---- */
 
 /* A .env may be a link.  One that is a pipe, as password managers make, would block. */
@@ -38,11 +50,13 @@ static int read_dotenv(struct surroundings *s, const char *path, const char *nam
     if (stat(path, &st) || !S_ISREG(st.st_mode)) return DSDN_OK;
     if (s->allowed && *name != '/' && exclusions_match(s->allowed, name)) return DSDN_OK;
     const int rc = secrets_read_dotenv(&s->values, path, name, &why);
-    if (rc == DSDN_E_NO_MEMORY) return client_fail(error, &why);
-    if (rc)
-        agent_warn(s->client, TR(s->client, "warning: the files are not searched for the secrets of %s: %s"),
-                   name, why.message);
-    return DSDN_OK;
+    if (rc && access(path, R_OK) == 0)
+        word_list_extend(&s->unread, (const char *[]){name, why.message, NULL});
+    else if (rc)
+        surroundings_warn(s, TR(s, "warning: the files are not searched for the secrets of %s: %s"), name,
+                          why.message);
+    const bool has_failed = rc == DSDN_E_NO_MEMORY || s->unread.failed;
+    return has_failed ? dsdn_fail_errno(error, ENOMEM, "reading %.200s", name) : DSDN_OK;
 }
 
 static int add_original(struct surroundings *s, const FTSENT *e, const char *name, struct dsdn_error *error)
@@ -68,7 +82,7 @@ static int learn_in(struct surroundings *s, const char *root, const char *prefix
         const char *below = e->fts_path + strlen(root) + (root[1] != 0);
         (void)snprintf(name, sizeof name, "%s%s", prefix, below);
         if (e->fts_info == FTS_D &&
-            (!descends || context_matches(of_tools, e->fts_name) || private_files_is_installed(root, below)))
+            (!descends || secrets_name_is(of_tools, e->fts_name) || private_files_is_installed(root, below)))
             (void)fts_set(tree, e, FTS_SKIP);
         if (secrets_is_dotenv(e->fts_name)) rc = read_dotenv(s, e->fts_path, name, error);
         if (!rc && descends && e->fts_info == FTS_F && e->fts_statp->st_size)
@@ -76,6 +90,12 @@ static int learn_in(struct surroundings *s, const char *root, const char *prefix
     }
     if (tree) (void)fts_close(tree);
     return rc;
+}
+
+static bool is_repository(const char *folder)
+{
+    char path[PATH_MAX];
+    return snprintf(path, sizeof path, "%s/.git", folder) < PATH_MAX && access(path, F_OK) == 0;
 }
 
 /* As for .dsdnignore, the search also ends before a folder in which anyone could have put a file. */
@@ -86,13 +106,28 @@ int surroundings_learn(struct surroundings *s, const char *folder, const char *p
     struct stat st;
     if (!realpath(folder, root)) return dsdn_fail_errno(error, errno, "reading %.200s", folder);
     int rc = learn_in(s, root, prefix, descends, error);
-    for (char *slash; !rc && !layout_has(root, ".git") && (slash = strrchr(root, '/')) != root;) {
+    for (char *slash; !rc && !is_repository(root) && (slash = strrchr(root, '/')) != root;) {
         *slash = 0;
         if (stat(root, &st) || st.st_mode & S_ISVTX) break;
         (void)snprintf(above, sizeof above, "%s/", root);
         rc = learn_in(s, root, above, false, error);
     }
     return rc;
+}
+
+int surroundings_learn_here(struct surroundings *s, struct dsdn_error *error)
+{
+    char here[PATH_MAX];
+    return access(".", R_OK) || !realpath(".", here) ? DSDN_OK
+                                                     : surroundings_learn(s, here, "", false, error);
+}
+
+int surroundings_learn_beside(struct surroundings *s, const char *file, struct dsdn_error *error)
+{
+    char folder[PATH_MAX];
+    if (!file || !realpath(file, folder) || dsdn_io_special(folder)) return DSDN_OK;
+    folder[basename(folder) - folder] = 0;
+    return surroundings_learn(s, folder, folder, false, error);
 }
 
 void surroundings_free(struct surroundings *s)
@@ -104,6 +139,7 @@ void surroundings_free(struct surroundings *s)
     free(s->originals);
     secret_values_free(&s->values);
     word_list_free(&s->dotenvs);
+    word_list_free(&s->unread);
     for (enum ignore_file list = 0; list < IGNORE_FILES; list++) surroundings_drop_list(s, list);
 }
 
@@ -187,27 +223,37 @@ void surroundings_drop_list(struct surroundings *s, enum ignore_file list)
 
 static void give_up_list(struct surroundings *s, enum ignore_file list, const struct dsdn_error *why)
 {
-    agent_warn(s->client, TR(s->client, "warning: the files are not compared with %s: %s"),
-               ignore_file_names[list], why->message);
+    surroundings_warn(s, TR(s, "warning: the files are not compared with %s: %s"), ignore_file_names[list],
+                      why->message);
     surroundings_drop_list(s, list);
+}
+
+static void open_list(struct surroundings *s, enum ignore_file list, struct exclusion_options options)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    options.roots = &s->root;
+    options.root_cnt = 1;
+    if (exclusions_open(&options, &s->lists[list], &why)) give_up_list(s, list, &why);
+}
+
+void surroundings_enter_git(struct surroundings *s, const char *folder)
+{
+    for (enum ignore_file list = 0; list < IGNORE_FILES; list++) surroundings_drop_list(s, list);
+    (void)snprintf(s->folder, sizeof s->folder, "%s", folder);
+    s->root = (struct exclusion_root){s->folder, ""};
+    open_list(s, IGNORE_GIT,
+              (struct exclusion_options){.finds_files = true, .file_name = ignore_file_names[IGNORE_GIT]});
 }
 
 /* Git reads a list in each folder, and Docker only that of the top one. */
 void surroundings_enter(struct surroundings *s, const char *folder)
 {
-    char docker[AGENT_PATH_LEN];
-    (void)snprintf(s->folder, sizeof s->folder, "%s", folder);
-    s->root = (struct exclusion_root){s->folder, ""};
-    const bool has_docker = !client_path(folder, ignore_file_names[IGNORE_DOCKER], docker, NULL) &&
-                            access(docker, F_OK) == 0 && !dsdn_io_special(docker);
-    const struct exclusion_options options[IGNORE_FILES] = {
-        {.roots = &s->root, .root_cnt = 1, .finds_files = true, .file_name = ignore_file_names[IGNORE_GIT]},
-        {.roots = &s->root, .root_cnt = 1, .pattern_file = has_docker ? docker : NULL}};
-    for (enum ignore_file list = 0; list < IGNORE_FILES; list++) {
-        struct dsdn_error why = DSDN_ERROR_INIT;
-        surroundings_drop_list(s, list);
-        if (exclusions_open(&options[list], &s->lists[list], &why)) give_up_list(s, list, &why);
-    }
+    char docker[PATH_MAX];
+    const bool has_docker =
+        snprintf(docker, sizeof docker, "%s/%s", folder, ignore_file_names[IGNORE_DOCKER]) < PATH_MAX &&
+        access(docker, F_OK) == 0 && !dsdn_io_special(docker);
+    surroundings_enter_git(s, folder);
+    open_list(s, IGNORE_DOCKER, (struct exclusion_options){.pattern_file = has_docker ? docker : NULL});
 }
 
 size_t surroundings_listed(struct surroundings *s, enum ignore_file list, const char *name)
