@@ -119,7 +119,7 @@ static int get_consent(const struct dsdn *a, const struct work_terms *terms, str
     const struct privacy *p = terms->privacy;
     const uint8_t *node = accepts_any(terms) ? NULL : p->readers.ids[0];
     char hex[65], question[QUESTION_CAP];
-    if (p->accepted || consent_is_recorded(a, NULL) || consent_is_recorded(a, node)) return DSDN_OK;
+    if (p->accepted || client_consent_is_recorded(a, NULL) || client_consent_is_recorded(a, node)) return DSDN_OK;
     if (!p->ask && (p->on_cnt || terms->contract)) return DSDN_OK;
     if (!p->ask)
         return dsdn_fail(
@@ -131,7 +131,7 @@ static int get_consent(const struct dsdn *a, const struct work_terms *terms, str
     } else {
         (void)snprintf(question, sizeof question, "%s", TR(a, "The operators of up to four nodes that you do not choose could read your program and data.  Accept that, also for later private runs?"));
     }
-    return p->ask(question) ? consent_record(a, node, error) : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was sent");
+    return p->ask(question) ? client_consent_record(a, node, error) : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was sent");
 }
 
 /* ---- the files ---- */

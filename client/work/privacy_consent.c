@@ -17,14 +17,14 @@ enum { NETWORK_BYTES = 8, HEX_LEN = 64, DIGITS_MIN = 8 };
 
 /* ---- names ---- */
 
-const uint8_t *consent_operator_of(const struct dsdn *a, const uint8_t node[32])
+const uint8_t *client_consent_operator_of(const struct dsdn *a, const uint8_t node[32])
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     const uint32_t row = dsdn_node_find(s, node);
     return row == DSDN_NO_ROW ? nullptr : dsdn_node_at(s, row)->operator;
 }
 
-bool consent_has_name(const struct consent *c, const uint8_t id[32], bool is_operator)
+bool client_consent_has_name(const struct consent *c, const uint8_t id[32], bool is_operator)
 {
     for (uint32_t i = 0; i < c->cnt; i++)
         if (c->names[i].is_operator == is_operator && dsdn_equal32(c->names[i].id, id)) return true;
@@ -36,10 +36,10 @@ static size_t name_len(bool is_operator)
     return (is_operator ? strlen(OPERATOR) : 0) + HEX_LEN + 1;
 }
 
-bool consent_add(struct consent *c, const uint8_t id[32], bool is_operator)
+bool client_consent_add(struct consent *c, const uint8_t id[32], bool is_operator)
 {
     size_t len = sizeof CONSENT_RECOMMENDED + sizeof CONSENT_ACCEPTED + name_len(is_operator);
-    if (consent_has_name(c, id, is_operator)) return true;
+    if (client_consent_has_name(c, id, is_operator)) return true;
     for (uint32_t i = 0; i < c->cnt; i++) len += name_len(c->names[i].is_operator);
     if (c->cnt == CONSENT_NAMES_MAX || len > CONSENT_TEXT_CAP) return false;
     memcpy(c->names[c->cnt].id, id, 32);
@@ -47,11 +47,11 @@ bool consent_add(struct consent *c, const uint8_t id[32], bool is_operator)
     return true;
 }
 
-bool consent_allows(const struct dsdn *a, const struct consent *c, const uint8_t node[32])
+bool client_consent_allows(const struct dsdn *a, const struct consent *c, const uint8_t node[32])
 {
-    if (c->any || consent_has_name(c, node, false)) return true;
-    const uint8_t *key = consent_operator_of(a, node);
-    return key && (consent_has_name(c, key, true) ||
+    if (c->any || client_consent_has_name(c, node, false)) return true;
+    const uint8_t *key = client_consent_operator_of(a, node);
+    return key && (client_consent_has_name(c, key, true) ||
                    (c->recommended && dsdn_operator_allowed(follower_state(&a->follower), key)));
 }
 
@@ -72,7 +72,7 @@ static bool read_word(const char *text, size_t len, struct consent *c)
     return flag;
 }
 
-struct consent consent_read(const char *text)
+struct consent client_consent_read(const char *text)
 {
     struct consent c = {.recommended = !*text, .accepted = !*text};
     for (size_t len; *text; text += len + (text[len] == ',')) {
@@ -81,12 +81,12 @@ struct consent consent_read(const char *text)
         const bool is_operator = strncmp(text, OPERATOR, strlen(OPERATOR)) == 0;
         if (!read_word(text, len, &c) && len + 1 == name_len(is_operator) &&
             dsdn_hex_decode(text + len - HEX_LEN, sizeof id, id))
-            (void)consent_add(&c, id, is_operator); /* what has been written fits */
+            (void)client_consent_add(&c, id, is_operator); /* what has been written fits */
     }
     return c;
 }
 
-void consent_write(const struct consent *c, char text[CONSENT_TEXT_CAP])
+void client_consent_write(const struct consent *c, char text[CONSENT_TEXT_CAP])
 {
     char *end = memset(text, 0, CONSENT_TEXT_CAP), hex[HEX_LEN + 1];
     if (c->any) {
@@ -163,8 +163,8 @@ static int find_name(const struct dsdn *a, const char *word, struct consent_name
                      (int)s.len, s.digits);
 }
 
-int consent_resolve(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
-                    struct dsdn_error *error)
+int client_consent_resolve(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
+                           struct dsdn_error *error)
 {
     assert(cnt);
     *c = (struct consent){};
@@ -173,7 +173,7 @@ int consent_resolve(const struct dsdn *a, const char *const *words, size_t cnt, 
         if (read_word(words[i], strlen(words[i]), c)) continue;
         const int rc = find_name(a, words[i], &name, error);
         if (rc) return rc;
-        if (!consent_add(c, name.id, name.is_operator))
+        if (!client_consent_add(c, name.id, name.is_operator))
             return dsdn_fail(error, DSDN_E_USAGE, "--on takes at most %u nodes and operators", c->cnt);
     }
     if (!c->any || cnt == 1) return DSDN_OK;
@@ -199,16 +199,16 @@ static bool has_answer(const struct dsdn *a, const uint8_t *id)
     return !answer_path(a, id, path, nullptr) && access(path, F_OK) == 0;
 }
 
-bool consent_is_recorded(const struct dsdn *a, const uint8_t *node)
+bool client_consent_is_recorded(const struct dsdn *a, const uint8_t *node)
 {
-    const uint8_t *key = node ? consent_operator_of(a, node) : nullptr;
+    const uint8_t *key = node ? client_consent_operator_of(a, node) : nullptr;
     return has_answer(a, node) || (key && has_answer(a, key));
 }
 
-int consent_record(const struct dsdn *a, const uint8_t *node, struct dsdn_error *error)
+int client_consent_record(const struct dsdn *a, const uint8_t *node, struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN];
-    const uint8_t *key = node ? consent_operator_of(a, node) : nullptr;
+    const uint8_t *key = node ? client_consent_operator_of(a, node) : nullptr;
     assert(key || !node);
     int rc = client_path(a->options.home, FOLDER, path, error);
     if (!rc) rc = dsdn_private_dir_make(path, error);
@@ -218,7 +218,7 @@ int consent_record(const struct dsdn *a, const uint8_t *node, struct dsdn_error 
     return rc;
 }
 
-void consent_add_answers(const struct dsdn *a, struct consent *c)
+void client_consent_add_answers(const struct dsdn *a, struct consent *c)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     char folder[AGENT_PATH_LEN];
@@ -229,8 +229,8 @@ void consent_add_answers(const struct dsdn *a, struct consent *c)
         if (!dsdn_table_live(nodes, row)) continue;
         const struct dsdn_row_node *n = dsdn_node_at(s, row);
         if (has_answer(a, n->operator))
-            (void)consent_add(c, n->operator, true);
+            (void)client_consent_add(c, n->operator, true);
         else if (has_answer(a, n->id))
-            (void)consent_add(c, n->id, false);
+            (void)client_consent_add(c, n->id, false);
     }
 }

@@ -39,30 +39,30 @@ struct consent {
 
 /* Reads the values of --on: the words above, and nodes and operators by their keys or first digits.  USAGE,
  * NOT_FOUND. */
-int consent_resolve(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
-                    struct dsdn_error *error);
+int client_consent_resolve(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
+                           struct dsdn_error *error);
 /* With `accepted`, adds the home's answers to the names, as far as there is room. */
-void consent_add_answers(const struct dsdn *a, struct consent *c);
+void client_consent_add_answers(const struct dsdn *a, struct consent *c);
 /* False: there is no room.  A name is never added twice. */
-bool consent_add(struct consent *c, const uint8_t id[32], bool is_operator);
+bool client_consent_add(struct consent *c, const uint8_t id[32], bool is_operator);
 
 /* Words and names, separated by commas.  An empty text is the default: recommended and accepted.  A part that
  * is not understood allows nobody, so release 0.5.0 finds only the nodes in it. */
-struct consent consent_read(const char *text);
-void consent_write(const struct consent *c, char text[CONSENT_TEXT_CAP]);
+struct consent client_consent_read(const char *text);
+void client_consent_write(const struct consent *c, char text[CONSENT_TEXT_CAP]);
 
 /* ---- using it ---- */
 
 /* NULL: the log does not know the node. */
-const uint8_t *consent_operator_of(const struct dsdn *a, const uint8_t node[32]);
-bool consent_has_name(const struct consent *c, const uint8_t id[32], bool is_operator);
-bool consent_allows(const struct dsdn *a, const struct consent *c, const uint8_t node[32]);
+const uint8_t *client_consent_operator_of(const struct dsdn *a, const uint8_t node[32]);
+bool client_consent_has_name(const struct consent *c, const uint8_t id[32], bool is_operator);
+bool client_consent_allows(const struct dsdn *a, const struct consent *c, const uint8_t node[32]);
 
 /* ---- the home's answers; `node` NULL stands for `any` ---- */
 
 /* For this node, or for its operator. */
-bool consent_is_recorded(const struct dsdn *a, const uint8_t *node);
+bool client_consent_is_recorded(const struct dsdn *a, const uint8_t *node);
 /* Records the operator of a node that the log knows. */
-int consent_record(const struct dsdn *a, const uint8_t *node, struct dsdn_error *error);
+int client_consent_record(const struct dsdn *a, const uint8_t *node, struct dsdn_error *error);
 
 #endif

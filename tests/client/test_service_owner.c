@@ -414,7 +414,7 @@ static void the_cheapest_stranger_gets_neither_the_service_nor_a_succession(void
 {
     (void)unused;
     recommend_only(0);
-    succeeds(consent_record(rig.client, NULL, no_error())); /* `any`, for private runs */
+    succeeds(client_consent_record(rig.client, NULL, no_error())); /* `any`, for private runs */
     fails(USAGE, "`dsdn deploy --on NODE`", owned_choose(&shop, &plan, no_error()));
     recommend_only(0b110);
     place(&shop);
@@ -445,7 +445,7 @@ static void an_answer_holds_for_other_services_private_runs_and_other_machines(v
     shop.options.ask = answer;
     question_cnt = agreeing_cnt = 0;
     fails(INTERRUPTED, "no node got the service", owned_choose(&shop, &plan, no_error()));
-    assert_false(consent_is_recorded(rig.client, rig_key(NODE_0)));
+    assert_false(client_consent_is_recorded(rig.client, rig_key(NODE_0)));
     recommend_only(0b100);
     shop.has_declined = false;
     agreeing_cnt = 2;
@@ -453,9 +453,9 @@ static void an_answer_holds_for_other_services_private_runs_and_other_machines(v
     assert_int_equal(question_cnt, 2);
     assert_int_equal(places_of(&shop), 0b101);
     assert_int_equal(successors_of(&shop), 0b101);
-    assert_true(consent_is_recorded(rig.client, rig_key(NODE_0)));
-    const struct consent stored = consent_read(shop.version.on);
-    assert_true(consent_allows(rig.client, &stored, rig_key(NODE_0)));
+    assert_true(client_consent_is_recorded(rig.client, rig_key(NODE_0)));
+    const struct consent stored = client_consent_read(shop.version.on);
+    assert_true(client_consent_allows(rig.client, &stored, rig_key(NODE_0)));
     place(&blog);
     assert_int_equal(places_of(&blog), 0b101);
     blog.options.privacy = ON("recommended");

@@ -65,7 +65,7 @@ static enum slot_calls calls_of(const struct owned *s, const uint8_t node[32])
 static bool is_admitted(struct market *m, const uint8_t node[32])
 {
     const struct owned *s = m->service;
-    const bool is_chosen = consent_allows(s->client, &m->consent, node) || (s->only_renews && owned_has_service(s, node));
+    const bool is_chosen = client_consent_allows(s->client, &m->consent, node) || (s->only_renews && owned_has_service(s, node));
     m->has_strangers |= !is_chosen;
     return is_chosen != m->seeks_strangers;
 }
@@ -165,7 +165,7 @@ static bool has_chosen_worker(const struct market *m, const struct slot_plan *pl
     for (uint32_t row = 0; workers && row < workers->row_end; row++) {
         if (!dsdn_table_live(workers, row)) continue;
         const uint8_t *node = dsdn_worker_at(owned_state(s), row)->node;
-        if (consent_allows(s->client, &m->consent, node) && !(plan->cnt && dsdn_equal32(node, plan->choices[0].candidate.node))) return true;
+        if (client_consent_allows(s->client, &m->consent, node) && !(plan->cnt && dsdn_equal32(node, plan->choices[0].candidate.node))) return true;
     }
     return !workers;
 }

@@ -24,34 +24,34 @@ static_assert((int)CONSENT_TEXT_CAP == VERSION_TEXT_CAP);
 
 struct consent owned_consent(const struct owned *s)
 {
-    struct consent c = consent_read(s->version.on);
-    consent_add_answers(s->client, &c);
+    struct consent c = client_consent_read(s->version.on);
+    client_consent_add_answers(s->client, &c);
     return c;
 }
 
 static void keep_choice(struct owned *s, const struct consent *c)
 {
     char before[CONSENT_TEXT_CAP];
-    const struct consent old = consent_read(s->version.on);
-    consent_write(&old, before);
-    consent_write(c, s->version.on);
+    const struct consent old = client_consent_read(s->version.on);
+    client_consent_write(&old, before);
+    client_consent_write(c, s->version.on);
     s->has_new_choice |= strcmp(before, s->version.on) != 0;
 }
 
 int owned_settle_choice(struct owned *s, struct consent *c, struct dsdn_error *error)
 {
     const struct privacy *named = s->options.privacy;
-    *c = consent_read(s->version.on);
-    const int rc = named ? consent_resolve(s->client, named->on, named->on_cnt, c, error) : DSDN_OK;
+    *c = client_consent_read(s->version.on);
+    const int rc = named ? client_consent_resolve(s->client, named->on, named->on_cnt, c, error) : DSDN_OK;
     if (rc) return rc;
-    consent_add_answers(s->client, c);
+    client_consent_add_answers(s->client, c);
     keep_choice(s, c);
     return DSDN_OK;
 }
 
 static const char *operator_text(const struct owned *s, const uint8_t node[32], char out[ADDRESS_TEXT_LEN])
 {
-    const uint8_t *key = consent_operator_of(s->client, node);
+    const uint8_t *key = client_consent_operator_of(s->client, node);
     return key ? address_text(key, out) : "?";
 }
 
@@ -63,11 +63,11 @@ bool owned_can_ask(const struct owned *s, const struct consent *c)
 int owned_ask_about(struct owned *s, struct consent *c, const uint8_t node[32], struct dsdn_error *error)
 {
     const struct dsdn *a = s->client;
-    const uint8_t *key = consent_operator_of(a, node);
+    const uint8_t *key = client_consent_operator_of(a, node);
     char question[QUESTION_CAP], address[ADDRESS_TEXT_LEN];
     struct consent wider = *c;
     assert(owned_can_ask(s, c) && key);
-    if (!consent_add(&wider, key, true))
+    if (!client_consent_add(&wider, key, true))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "%s cannot have more than %u accepted operators; choose with --on", s->name, c->cnt);
     (void)snprintf(question, sizeof question,
@@ -79,7 +79,7 @@ int owned_ask_about(struct owned *s, struct consent *c, const uint8_t node[32], 
     if (s->has_declined) return DSDN_OK;
     *c = wider;
     keep_choice(s, c);
-    return consent_record(a, node, error);
+    return client_consent_record(a, node, error);
 }
 
 /* ---- nodes that were never chosen ---- */
@@ -115,7 +115,7 @@ static int refuse_node(const struct owned *s, const uint8_t node[32], struct dsd
 /* As the renewals of earlier releases do, unless only recommended operators may sell. */
 static bool takes_strangers(const struct owned *s)
 {
-    const struct consent c = consent_read(s->version.on);
+    const struct consent c = client_consent_read(s->version.on);
     if (c.any || (c.recommended && DSDN_SETTING(owned_state(s), market_listed))) return false;
     return owned_renewals(s).takes_any_node;
 }
@@ -126,16 +126,16 @@ static int check_places(struct contact *contact, enum owned_news news, struct ds
     struct contact_answer answers[SERVICE_NODES_MAX];
     struct consent c = owned_consent(s);
     for (const struct service_place *p = s->listed.places; p < s->listed.places + s->listed.place_cnt; p++) {
-        if (consent_allows(s->client, &c, p->node)) continue;
+        if (client_consent_allows(s->client, &c, p->node)) continue;
         const bool may_stay = news == OWNED_NOTHING_NEW;
         int active, rc = DSDN_OK;
         if (may_stay && !owned_has_service(s, p->node)) rc = contact_survey(contact, answers, &active, error);
         if (rc) return rc;
         if (may_stay && owned_has_service(s, p->node)) continue;
-        if (owned_can_ask(s, &c) && consent_operator_of(s->client, p->node))
+        if (owned_can_ask(s, &c) && client_consent_operator_of(s->client, p->node))
             rc = owned_ask_about(s, &c, p->node, error);
         if (rc) return rc;
-        if (!consent_allows(s->client, &c, p->node)) return refuse_node(s, p->node, error);
+        if (!client_consent_allows(s->client, &c, p->node)) return refuse_node(s, p->node, error);
     }
     return DSDN_OK;
 }
@@ -158,7 +158,7 @@ int owned_secrets_for_places(const struct owned *s, struct dsdn_view *secrets, s
     const struct consent c = owned_consent(s);
     *secrets = (struct dsdn_view){s->secrets.bytes, s->secrets.len};
     for (const struct service_place *p = wanted->places; p < wanted->places + wanted->place_cnt; p++) {
-        if (consent_allows(s->client, &c, p->node)) continue;
+        if (client_consent_allows(s->client, &c, p->node)) continue;
         if (!owned_has_service(s, p->node)) return refuse_node(s, p->node, error);
         if (s->running) *secrets = s->running->body.secrets;
     }
@@ -176,7 +176,7 @@ void owned_warn_of_operators(const struct owned *s)
     const struct consent c = owned_consent(s);
     char address[ADDRESS_TEXT_LEN];
     for (const struct service_place *p = s->listed.places; p < s->listed.places + s->listed.place_cnt; p++)
-        if (!consent_allows(a, &c, p->node))
+        if (!client_consent_allows(a, &c, p->node))
             agent_warn(a,
                        TR(a, "warning: the operator %s of node %s was never chosen, and can read the secrets "
                              "and the data of %s; `dsdn service renew %s --on OPERATOR` accepts an operator "

@@ -105,7 +105,7 @@ static const uint8_t *next_fit_node(const struct owned *s, const struct consent 
         const struct dsdn_row_worker *worker = dsdn_worker_at(state, row);
         if (worker->programs == DSDN_PROGRAMS_IMAGES && worker->memory_mb >= s->version.memory_mb &&
             (!next || compare_keys(worker->node, next) < 0) && !has_node(w, worker->node) &&
-            consent_allows(s->client, c, worker->node) &&
+            client_consent_allows(s->client, c, worker->node) &&
             !dsdn_seller_refusal(state, worker->node, agent_now(s->client)))
             next = worker->node;
     }
@@ -116,13 +116,13 @@ static const uint8_t *next_fit_node(const struct owned *s, const struct consent 
  * so that the service outlasts a recommendation, and no list is ever empty, which would mean any node. */
 static void list_successors(const struct owned *s, const struct service_listing *present, struct wish *w)
 {
-    struct consent rest = consent_read(s->version.on);
+    struct consent rest = client_consent_read(s->version.on);
     if (w->cnt > 1 && rest.any) return;
     for (uint32_t i = 0; i < present->place_cnt; i++) accept_node(w, present->places[i].node);
     if (w->cnt > 1) {
         if (dsdn_state_rule(owned_state(s), renewals_name_operators)) take_operators(&rest, w);
         for (const struct consent_name *n = rest.names; n < rest.names + rest.cnt; n++)
-            if (!n->is_operator && consent_operator_of(s->client, n->id)) accept_node(w, n->id);
+            if (!n->is_operator && client_consent_operator_of(s->client, n->id)) accept_node(w, n->id);
         for (const uint8_t *node; (rest.cnt || rest.recommended) && w->node_cnt < NODES_MAX &&
                                   (node = next_fit_node(s, &rest, w));)
             accept_node(w, node);
@@ -293,14 +293,14 @@ int owned_set_renewals(struct owned *s, struct dsdn_error *error)
 
 static bool is_outsider(const struct owned *s, const struct consent *c, const uint8_t node[32])
 {
-    return !consent_allows(s->client, c, node) && !owned_lists(&s->deployment.service, node);
+    return !client_consent_allows(s->client, c, node) && !owned_lists(&s->deployment.service, node);
 }
 
 static bool takes_outsiders(const struct owned *s, const struct consent *c, const struct dsdn_row_renewal *r)
 {
     bool takes = dsdn_renewal_takes_any_node(r) || (r->recommended && !c->recommended);
     for (uint32_t at = 0; at < r->operators_len; at += 32)
-        takes |= !consent_has_name(c, r->operators + at, true);
+        takes |= !client_consent_has_name(c, r->operators + at, true);
     for (uint32_t i = 0; i < r->nodes_cnt; i++)
         takes |= is_outsider(s, c, dsdn_node_at(owned_state(s), r->nodes[i])->id);
     return takes;
@@ -311,7 +311,7 @@ static bool takes_outsiders(const struct owned *s, const struct consent *c, cons
 static void plan_limits(const struct owned *s, const struct wish *w, uint8_t nodes[NODES_MAX][32],
                         struct changes *c)
 {
-    const struct consent consent = consent_read(s->version.on);
+    const struct consent consent = client_consent_read(s->version.on);
     struct service_listing followed = s->deployment.service;
     service_listing_follow(owned_state(s), &followed);
     for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) {
@@ -345,7 +345,7 @@ static int limit_renewals(struct owned *s, struct dsdn_error *error)
 
 int owned_limit_renewals(struct owned *s, struct dsdn_error *error)
 {
-    if (consent_read(s->version.on).any) return DSDN_OK;
+    if (client_consent_read(s->version.on).any) return DSDN_OK;
     const int rc = agent_begin_light(s->client, AGENT_WRITES, error);
     return rc ? rc : agent_end_light(s->client, limit_renewals(s, error), error);
 }

@@ -79,9 +79,9 @@ static int describe_node(struct contact *c, const struct contact_answer *answer,
     enum slot_calls calls = SLOT_CALLS_UNCHECKED;
     *node = (struct services_node){.answers = contact_reached(answer), .status = answer->status};
     const struct consent consent = owned_consent(c->service);
-    const uint8_t *key = consent_operator_of(c->service->client, answer->node);
+    const uint8_t *key = client_consent_operator_of(c->service->client, answer->node);
     if (key) memcpy(node->operator, key, 32);
-    node->is_chosen = consent_allows(c->service->client, &consent, answer->node);
+    node->is_chosen = client_consent_allows(c->service->client, &consent, answer->node);
     int rc = node->answers ? contact_check_node(c, answer->node, &calls, error) : DSDN_OK;
     if (*c->service->version.outbound)
         node->outbound = calls == SLOT_CALLS_ALLOWED ? "allowed" : calls == SLOT_CALLS_REFUSED ? "refused" : "not checked";
