@@ -9,6 +9,7 @@
 #include "services/host/bucket_remote.h"
 #include "services/host/payer.h"
 #include "services/host/tracker.h"
+#include "sinks/tails/network.h"
 #include "sinks/transfer/away.h"
 #include "sinks/transfer/exchange.h"
 #include "sinks/transfer/pace.h"
@@ -34,6 +35,8 @@ struct remote {
     struct fetching *fetches;
     struct pushing *pushes;
     struct checking *checks;
+    struct tail_network tails;
+    struct tail_transfer *tail_transfers;
     struct away_list away;                  /* nodes that did not take a push */
     struct away_list slow;                  /* nodes whose pieces are better decoded */
     uint64_t piece_begun_ms, piece_took_ms; /* of the last range of a piece that its holder delivered */
@@ -129,6 +132,11 @@ void remote_checks_open(struct remote *r);
 bool remote_checks_take(struct remote *r, const struct dsdn_client_out *out);
 void remote_checks_turn(struct remote *r, uint64_t now_ms);
 void remote_checks_close(struct remote *r);
+
+/* ---- bucket_tails.c.  Writers and readers of tails are closed before the remote. ---- */
+
+void remote_tails_open(struct remote *r);
+bool remote_tails_take(struct remote *r, const struct dsdn_client_out *out);
 
 /* ---- bucket_transfers.c ---- */
 

@@ -111,7 +111,7 @@ void tail_reader_close(struct tail_reader *reader);
  * trimmed, in order, possibly with trimmed ones before them and unconfirmed ones behind.  Call it until it
  * returns something else than 0, and after AGAIN whenever the loop wakes and at every tick.
  *
- *     0           *record is the next one; its `p` is NULL at the end
+ *     0           *record is the next one; its `bytes` are NULL at the end
  *     AGAIN       it waits for nodes
  *     IO          too few nodes have answered for ten seconds; further calls keep trying
  *     NOT_FOUND   too many nodes have lost the tail, so confirmed records may be gone; final

@@ -134,6 +134,7 @@ static uint8_t kind_of(const struct transfer *t, uint32_t item)
     case CHALLENGE: return DSDN_ASK_CHALLENGE;
     case HOLD: return DSDN_ASK_HOLD;
     case CREDIT: return DSDN_ASK_CREDIT;
+    case TAIL: return DSDN_ASK_TAIL;
     default: return DSDN_ASK_HAVE;
     }
 }
@@ -175,11 +176,31 @@ static bool awaits_earlier_range(const struct dsdn_client *c, const struct trans
     return false;
 }
 
+static bool awaits_earlier_tail_request(const struct dsdn_client *c, const struct transfer *t)
+{
+    for (uint32_t i = 0; i < c->transfer_cnt; i++) {
+        const struct transfer *other = c->transfers[i];
+        if (other->what != TAIL || other->ended || other->last != ITEM_WANTED) continue;
+        if (other->id < t->id && other->holders[0].peer == t->holders[0].peer) return true;
+    }
+    return false;
+}
+
+/* An older node would answer without a mac, which ends the session for all transfers. */
+static bool may_ask_about_tail(struct dsdn_client *c, struct transfer *t)
+{
+    if (c->peers[t->holders[0].peer].has_tails) return !awaits_earlier_tail_request(c, t);
+    t->ended = true;
+    t->code = dsdn_fail(&t->error, DSDN_E_UPGRADE_REQUIRED, "its release does not support tails");
+    return false;
+}
+
 static bool ask(struct dsdn_client *c, struct transfer *t, uint32_t item, bool hedge, struct request *r)
 {
     int holder = pick(c, t, item, hedge);
     if (holder == NO_PEER) return false;
     if (kind_of(t, item) == DSDN_ASK_GET && !hedge && awaits_earlier_range(c, t)) return false;
+    if (t->what == TAIL && !may_ask_about_tail(c, t)) return false;
     *r = (struct request){.transfer = t,
                           .holder = (uint32_t)holder,
                           .peer = t->holders[holder].peer,
@@ -293,6 +314,10 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
         if (out.bytes.len == DSDN_LEAF_BYTES && midstate_list_get(&t->midstates, r->item, &midstates))
             out.midstates = &midstates;
     }
+    if (r->kind == DSDN_ASK_TAIL) {
+        out.tail = t->tail;
+        out.bytes = (struct dsdn_view){t->bytes, t->size};
+    }
     if (r->kind == DSDN_ASK_CHALLENGE) challenge_random(r, random);
     if (r->kind == DSDN_ASK_LEAVES || r->kind == DSDN_ASK_OFFER) out.section = r->item - ITEM_SECTION;
     if (r->kind == DSDN_ASK_OFFER)
@@ -351,6 +376,10 @@ void dsdn_client_finish(struct dsdn_client *c, struct transfer *t, int code)
     size_t at = 0;
     if (t->ended) return;
     t->ended = true;
+    if (t->what == TAIL) {
+        t->code = code ? dsdn_fail(&t->error, code, "%s", t->holders[0].why) : DSDN_OK;
+        return;
+    }
     for (uint32_t i = 0; code && i < t->holder_cnt && at < sizeof text; i++) {
         const struct holder *h = &t->holders[i];
         char node[9];
@@ -557,6 +586,12 @@ bool dsdn_client_judge(struct dsdn_client *c, const struct request *r, const str
     case DSDN_ASK_COMMIT: committed(c, r, a); break;
     case DSDN_ASK_HAVE:
         r->transfer->have = a->have;
+        dsdn_client_finish(c, r->transfer, 0);
+        break;
+    case DSDN_ASK_TAIL:
+        dsdn_client_good(c, r);
+        memcpy(r->transfer->tail, a->tail, DSDN_TAIL_ANSWER_BYTES);
+        r->transfer->answered = a->bytes;
         dsdn_client_finish(c, r->transfer, 0);
         break;
     case DSDN_ASK_CREDIT:
