@@ -19,18 +19,21 @@ static bool has_lease(void *self, const uint8_t owner[32])
 static void on_failure(void *self, const struct dsdn_error *why)
 {
     struct node_service *p = self;
+    if (!p->host.jobs) return; /* the node is stopping */
     if (why->code == DSDN_E_IO || why->code == DSDN_E_NO_SPACE)
         disk_note_failure(p, why);
     else
         dsdn_line(&p->host.lines, DSDN_WARN, "store", "a tail was lost, so its owner will use other nodes: %s: %s", why->file, why->message);
 }
 
-int node_tails_open(struct node_service *p, struct dsdn_error *error)
+bool node_tails_open(struct node_service *p)
 {
+    struct dsdn_error why = DSDN_ERROR_INIT;
     char dir[4096];
     const struct tail_store_options options = {.dir = dir, .failed = on_failure, .self = p};
-    int rc = node_path(p->options, "chunks/tails", dir, error);
-    return rc ? rc : tail_store_open(&options, clock_ticks(), &p->tails.store, error);
+    if (node_path(p->options, "chunks/tails", dir, &why) || tail_store_open(&options, clock_ticks(), &p->tails.store, &why))
+        dsdn_line(&p->host.lines, DSDN_WARN, "store", "this node serves no tails until it is restarted: %s", why.message);
+    return p->tails.store != NULL;
 }
 
 void node_tails_close(struct node_service *p)
@@ -68,7 +71,7 @@ void node_tails_take(struct node_service *p, struct request *r)
                                     .room = r->room + DSDN_FRAME_HEAD + DSDN_TAIL_ANSWER_BYTES,
                                     .done = answer};
     memcpy(r->tail.owner, r->job.peer.id, 32);
-    if (!tail_ask_decode(r->job.ask.tail, r->job.ask.bytes.len, &r->tail.ask)) {
+    if (!p->tails.store || !tail_ask_decode(r->job.ask.tail, r->job.ask.bytes.len, &r->tail.ask)) {
         r->item.run(&r->item);
         r->item.done(&r->item);
         return;
@@ -113,8 +116,9 @@ void node_tails_step(struct node_service *p)
 {
     struct node_tails *t = &p->tails;
     const uint64_t now_ms = clock_ticks();
+    if (!t->store) return;
     if (t->workers) workers_done(t->workers);
-    if (now_ms >= t->tidy_ms && p->host.has_state && p->follows) {
+    if (now_ms >= t->tidy_ms && p->host.phase == HOST_LIVE && p->host.has_state && p->follows) {
         t->tidy_ms = now_ms + TIDY_MS;
         tail_store_tidy(t->store, has_lease, p, now_ms);
     }

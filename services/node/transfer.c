@@ -296,10 +296,9 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
     p->door = dsdn_door_new(&door);
     if (!p->door) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for requests");
     int rc = compute_open(p, error);
-    if (!rc) rc = node_tails_open(p, error);
     if (rc) return rc;
     struct dsdn_serve_options serve = {.genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[0]};
-    serve.features = DSDN_FEATURE_TAILS;
+    if (node_tails_open(p)) serve.features |= DSDN_FEATURE_TAILS;
     if (dsdn_midstates_are_faster()) serve.features |= DSDN_FEATURE_MIDSTATES;
     struct dsdn_client_options client = {
         .genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[1]};

@@ -149,14 +149,16 @@ static int recover(struct tail_file *f, const uint8_t header[TAIL_HEADER_BYTES],
     const bool has_witness = decode(header + ((size_t)WITNESS * TAIL_COPY_BYTES), &f->durable);
     const uint8_t *copies[2] = {header, header + TAIL_COPY_BYTES};
     const bool is_second_newer = dsdn_load64(copies[1] + AT_COMMIT) > dsdn_load64(copies[0] + AT_COMMIT);
+    bool may_fall_back = has_witness;
     for (int age = 0; age < 2; age++) {
         if (!decode(copies[age ^ is_second_newer], &f->next)) continue;
         if (has_witness && f->next.commit <= f->durable.commit) continue;
         const int rc = rewrite_fresh(f, error);
         if (rc != DSDN_E_CHECKSUM) return rc ? rc : make_durable(f, error);
+        may_fall_back &= f->next.commit == f->durable.commit + 1; /* only the last commit can be torn */
     }
     f->next = f->durable;
-    return has_witness ? DSDN_OK : DSDN_E_CHECKSUM;
+    return may_fall_back ? DSDN_OK : DSDN_E_CHECKSUM;
 }
 
 int tail_file_open(struct tail_file *f, struct dsdn_error *error)
@@ -168,6 +170,7 @@ int tail_file_open(struct tail_file *f, struct dsdn_error *error)
     if (!rc && f->size < sizeof header) rc = DSDN_E_CHECKSUM;
     if (!rc) rc = dsdn_io_read_at(f->io, f->fd, header, sizeof header, 0, f->path, error);
     if (!rc) rc = recover(f, header, error);
+    if (!rc && f->size < size_needed(&f->durable)) rc = DSDN_E_CHECKSUM;
     if (rc) tail_file_close(f);
     if (rc == DSDN_E_CHECKSUM) return dsdn_fail_at(error, rc, f->path, 0, "the tail is damaged");
     f->next.fresh = f->next.end;

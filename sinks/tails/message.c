@@ -6,7 +6,7 @@ enum {
     AT_POSITION = AT_MARK + TAIL_MARK_BYTES, /* of an answer: its end */
     AT_ID = AT_POSITION + 8,
 };
-static_assert(AT_ID == DSDN_TAIL_ANSWER_BYTES && AT_ID + TAIL_ID_BYTES == DSDN_TAIL_ASK_BYTES);
+static_assert((int)AT_ID == DSDN_TAIL_ANSWER_BYTES && AT_ID + TAIL_ID_BYTES == DSDN_TAIL_ASK_BYTES);
 
 static void encode(uint32_t code, const struct tail_start *start, uint64_t position, uint8_t *out)
 {

@@ -12,7 +12,7 @@
 enum {
     TAIL_MARK_BYTES = 16,
     TAIL_PART_MAX = DSDN_LEAF_BYTES,        /* bytes behind one request or answer */
-    TAIL_LISTED_BYTES = TAIL_ID_BYTES + 4,  /* behind an answer to CREATE: an id, and idle seconds */
+    TAIL_ORPHAN_MS = 3600000, /* an answer to CREATE lists the ids of tails that were idle for so long */
 };
 #define TAIL_POSITION_MAX (UINT64_C(1) << 62)
 

@@ -5,7 +5,6 @@ enum {
     PAUSE_MS = 250,       /* between rounds; doubled ... */
     PAUSE_DOUBLINGS = 4,  /* ... so often */
     PROBE_MS = 60000,     /* between searches for a third node */
-    ORPHAN_IDLE_S = 3600,
 };
 
 static bool same_operator(const struct tail_node *a, const struct tail_node *b)
@@ -56,9 +55,9 @@ static void take_acceptance(struct tail_placing *p, const struct tail_node *node
 
 static void discard_orphans(const struct tail_writer_options *o, const struct tail_call *call)
 {
-    for (size_t at = 0; o->is_needed && at + TAIL_LISTED_BYTES <= call->bytes.len; at += TAIL_LISTED_BYTES) {
+    for (size_t at = 0; o->is_needed && at + TAIL_ID_BYTES <= call->bytes.len; at += TAIL_ID_BYTES) {
         const uint8_t *id = call->bytes.bytes + at;
-        if (dsdn_load32(id + TAIL_ID_BYTES) < ORPHAN_IDLE_S || memcmp(id, o->id, TAIL_ID_BYTES) == 0) continue;
+        if (memcmp(id, o->id, TAIL_ID_BYTES) == 0) continue;
         if (!o->is_needed(o->self, id)) tail_discard_at(o->network, call->node, id);
     }
 }

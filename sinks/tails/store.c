@@ -15,7 +15,7 @@ enum {
     NAME_BYTES = 32 + TAIL_ID_BYTES, /* the owner, then the id; in hex it is the file's name */
     GONE_MS = 300000, /* longer than a request is valid, so a delayed CREATE cannot bring a tail back */
 };
-static_assert(TAIL_OWNER_TAILS * TAIL_LISTED_BYTES <= TAIL_PART_MAX);
+static_assert(TAIL_OWNER_TAILS * TAIL_ID_BYTES <= TAIL_PART_MAX);
 
 struct kept_tail {
     uint8_t name[NAME_BYTES];
@@ -182,15 +182,14 @@ static uint64_t room_below(uint64_t limit, uint64_t used)
 }
 
 /* An owner at its limit needs this list most, so a refusal has it too. */
-static void list_owned(const struct tail_store *s, struct tail_request *r, uint64_t now_ms)
+static void list_idle(const struct tail_store *s, struct tail_request *r, uint64_t now_ms)
 {
     const struct owned owned = find_owned(s, r->owner);
     for (size_t i = 0; i < MIN(owned.cnt, (size_t)TAIL_OWNER_TAILS); i++) {
         const struct kept_tail *t = s->tails[owned.first + i];
-        if (t->is_gone) continue;
+        if (t->is_gone || now_ms - t->used_ms < TAIL_ORPHAN_MS) continue;
         memcpy(r->room + r->len, t->name + 32, TAIL_ID_BYTES);
-        dsdn_store32(r->room + r->len + TAIL_ID_BYTES, (uint32_t)MIN((now_ms - t->used_ms) / 1000, UINT32_MAX));
-        r->len += TAIL_LISTED_BYTES;
+        r->len += TAIL_ID_BYTES;
     }
 }
 
@@ -214,7 +213,7 @@ void tail_store_take(struct tail_store *s, struct tail_request *r, uint64_t now_
     r->answer = (struct tail_answer){.result = TAIL_DONE};
     r->len = 0;
     r->next = NULL;
-    if (r->ask.action == TAIL_CREATE) list_owned(s, r, now_ms);
+    if (r->ask.action == TAIL_CREATE) list_idle(s, r, now_ms);
     if (r->ask.action == TAIL_CREATE && !t) {
         refusal = judge_creation(s, r);
         if (refusal == TAIL_DONE && !(t = add_tail(s, name, TAIL_HEADER_BYTES, now_ms))) refusal = TAIL_NODE_FULL;

@@ -20,8 +20,8 @@
 #define TAIL_OWNER_BYTES (UINT64_C(1) << 30)
 #define TAIL_NODE_BYTES  (UINT64_C(8) << 30)
 enum {
-    TAIL_OWNER_TAILS = 64,
-    TAIL_NODE_TAILS = 16384,
+    TAIL_OWNER_TAILS = 8192,
+    TAIL_NODE_TAILS = 65536,
     TAIL_UNLEASED_MS = 3600000, /* a tail outlasts its lease by this, in case the log is rolled back */
 };
 

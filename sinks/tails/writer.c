@@ -15,6 +15,7 @@ enum {
     WINDOW = 16,      /* requests under way to one node ... */
     SHORT_WINDOW = 2, /* ... or so many, unless the next one would be full */
     IDLE_MS = 5000,   /* an empty request then keeps the connection, and reveals a fence or a loss */
+    IDLE_MAX_MS = 100000, /* such requests get rarer, since a program may have thousands of idle tails */
     LATE_MS = 2000,
     PAUSE_MS = 50,
     PAUSE_MAX_MS = 2000,
@@ -47,7 +48,7 @@ struct tail_writer {
     struct dsdn_buffer backlog; /* the last bytes before `end` ... */
     uint64_t kept;              /* ... which are of use from this position on */
     bool is_fenced;
-    uint64_t now_ms;
+    uint64_t now_ms, appended_ms;
 };
 
 struct tail_writer *tail_writer_open(const struct tail_writer_options *options)
@@ -113,6 +114,7 @@ bool tail_append(struct tail_writer *w, struct dsdn_view head, struct dsdn_view 
     if (head.len) memcpy(record + TAIL_RECORD_HEAD, head.bytes, head.len);
     if (body.len) memcpy(record + TAIL_RECORD_HEAD + head.len, body.bytes, body.len);
     tail_encrypt(&w->cipher, w->end, record, (uint32_t)len);
+    w->appended_ms = w->now_ms;
     w->backlog.len += len + TAIL_RECORD_OVERHEAD;
     *end = w->end += len + TAIL_RECORD_OVERHEAD;
     return true;
@@ -189,7 +191,8 @@ static bool is_due(const struct tail_writer *w, const struct member *m, size_t l
     if (m->is_lost || w->now_ms < m->again_ms) return false;
     if (m->pause_ms) return !m->call_cnt;
     if (len) return m->call_cnt < (len == TAIL_PART_MAX ? WINDOW : SHORT_WINDOW);
-    return !m->call_cnt && (m->told_start < w->start.position || w->now_ms - m->heard_ms >= IDLE_MS);
+    const uint64_t idle_ms = MIN(IDLE_MS + ((w->now_ms - w->appended_ms) / 2), (uint64_t)IDLE_MAX_MS);
+    return !m->call_cnt && (m->told_start < w->start.position || w->now_ms - m->heard_ms >= idle_ms);
 }
 
 static void send_requests(struct tail_writer *w, struct member *m, const uint8_t node[32])
@@ -225,6 +228,7 @@ static const char *find_trouble(const struct tail_writer *w, const struct member
 void tail_writer_step(struct tail_writer *w, uint64_t now_ms)
 {
     const struct tail_place *place = &w->placing.place;
+    if (!w->now_ms) w->appended_ms = now_ms;
     w->now_ms = now_ms;
     if (w->is_fenced) return;
     tail_placing_step(&w->placing, now_ms);

@@ -86,8 +86,8 @@ static uint32_t cost_of(const struct dsdn_ask *r)
 {
     switch (r->kind) {
     case DSDN_ASK_PUT: return (uint32_t)r->bytes.len;
+    case DSDN_ASK_TAIL: return r->bytes.len ? SMALL + (uint32_t)r->bytes.len : DSDN_LEAF_BYTES;
     case DSDN_ASK_GET:
-    case DSDN_ASK_TAIL:
     case DSDN_ASK_COMMIT:
     case DSDN_ASK_CHALLENGE: return DSDN_LEAF_BYTES;
     default: return SMALL;
