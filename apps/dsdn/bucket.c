@@ -23,7 +23,7 @@
 /* Options that only this file reads. */
 static struct {
     const char *endpoint;
-    bool deleted, restarts;
+    bool deleted, restarts, accepts_loss;
     struct recover_flags recover;
 } own;
 
@@ -429,6 +429,7 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     const struct client_space_options how = {.number = c.options->space,
                                              .writes = action->writes,
                                              .only_flushes = action->run == flush,
+                                             .accepts_loss = own.accepts_loss,
                                              .days = (uint32_t)c.options->days,
                                              .with_deleted = own.deleted};
     rc = session_open(&c.session, c.options, error);
@@ -457,6 +458,8 @@ static const struct cli_option bucket_options[] = {
      .doc = "delete files, versions and snapshots; shorten the history; release or flush without the bucket's writer"},
     {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint),
      .doc = "also ask the S3 gateway at this URL, now and from now on"},
+    {"accept-loss", 0, CLI_FLAG, NULL, CLI_OWN(own, accepts_loss),
+     .doc = "take-over, release: give up a gateway's last writes if too few of their nodes answer"},
     {"deleted", 0, CLI_FLAG, NULL, CLI_OWN(own, deleted),
      .doc = "list: the deleted buckets that can still be restored"},
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "restore: delete the files that did not exist then"},
@@ -480,6 +483,7 @@ static const struct cli_scope bucket_scopes[] = {
     {.options = "--force", .only_with = "create set flush delete release recover"},
     {.options = "--endpoint", .only_with = "flush status take-over release"},
     {.options = "--before --from-key --versions --list --serve --node", .only_with = "recover"},
+    {.options = "--accept-loss", .only_with = "take-over release"},
     {.options = "--deleted", .only_with = "list"},
     {.options = "--at", .only_with = "restore undelete verify recover"},
     {.options = "--delete", .only_with = "restore"},

@@ -30,6 +30,9 @@ struct s3_daemon {
     struct expiry_trial expiry;
     char space_dir[CONFIG_PATH_CAP];
     struct mirror_options mirror;
+    bool told_replay, mirror_ended;
+    uint64_t told_recovered;
+    struct dsdn_trouble stalled;
     bool checked_defaults;
     struct s3_api *api;
     struct dsdn_route routes[2];
@@ -61,10 +64,10 @@ uint64_t s3_daemon_sequence(const struct s3_daemon *d);
 
 /* ---- daemon_durability.c ---- */
 
-/* Checks --ack and --mirror, logs what a 200 means, and fills in d->mirror. */
-int s3_durability_begin(struct s3_daemon *d, struct dsdn_error *error);
-/* Logs what the space has found in the mirror. */
-void s3_durability_report(struct s3_daemon *d);
+/* Logs what a 200 means, and fills in d->mirror. */
+void s3_durability_begin(struct s3_daemon *d);
+/* Logs what has been recovered, and when writes begin or cease to wait for the log. */
+void s3_durability_watch(struct s3_daemon *d);
 
 /* ---- daemon_http.c ---- */
 

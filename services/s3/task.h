@@ -64,6 +64,7 @@ struct task {
     uint32_t group;             /* of the packs that those two store into */
     unsigned status;            /* of the answer; 0: none yet */
     bool writes_more;           /* another transaction follows, and gives the answer its x-dsdn-durability */
+    bool rests_on_earlier;      /* its write is useless without earlier ones, as a manifest without its blobs */
     bool written;               /* its transaction is in the spool, whatever the answer */
 
     /* private */
@@ -71,7 +72,7 @@ struct task {
     task_step *step, *then;
     uint16_t *share;
     TAILQ_ENTRY(task) link;
-    uint64_t deadline_ms, serial, body_max, unread;
+    uint64_t deadline_ms, serial, work, body_max, unread;
     bool running, waiting, wants_body, held, ended, peeking, copying, busy, fed, refused;
     enum task_write write;
     enum bucket_level level;
@@ -128,7 +129,8 @@ int task_write(struct task *task, struct bucket *bucket, const struct bucket_cha
 /* task_edit is the same for versions_edit. */
 struct version_edit;
 int task_edit(struct task *task, struct bucket *bucket, struct version_edit *edits, uint32_t cnt, task_step *then);
-/* task_settle waits until the transaction is as durable as the options ask, and adds x-dsdn-durability to the answer. */
+/* task_settle waits until the transaction is as durable as the options ask, and adds x-dsdn-durability to the answer.
+ * LOCKED: another writer has taken the bucket over. */
 int task_settle(struct task *task, struct bucket *bucket, uint64_t serial, enum task_write write, task_step *then);
 
 /* ---- answers: they return 0 ---- */

@@ -104,7 +104,7 @@ struct merging {
 /* The tails of a bucket (tails_private.h). */
 struct tailing {
     struct own_tail *tails[2]; /* of this run, older first; the second replaces the first */
-    struct recovery *recovery; /* of the tail of another run */
+    struct tail_recovery *recovery; /* of the tail of another run */
     struct bucket_tail seen;   /* that the head named at the last look */
     bool is_wanted;            /* somebody has asked for BUCKET_NODES */
     bool has_read;             /* this run has read the tail of another */

@@ -77,7 +77,7 @@ static void discard(struct bucket *b, size_t slot)
 
 void tails_free(struct bucket *b)
 {
-    recovery_free(b);
+    tail_recovery_free(b);
     while (b->tailing.tails[0]) drop(b, 0);
 }
 
@@ -345,7 +345,7 @@ void tails_step(struct space *s)
         const struct tailing *g = &b->tailing;
         const bool is_busy = b->first || g->recovery || (g->tails[0] && (!g->tails[0]->since || g->tails[1]));
         if (!b->ours || !b->known || (is_busy && bucket_follow(b, nullptr))) continue;
-        recovery_step(b);
+        tail_recovery_step(b);
         begin_if_due(b);
         for (size_t slot = 2; slot--;)
             if (g->tails[slot]) step_tail(b, slot);
@@ -419,7 +419,7 @@ void tails_status(const struct space *s, struct tails_status *status)
     *status = (struct tails_status){.recovered = s->recovered};
     for (const struct bucket *b = s->buckets; b; b = b->next) {
         const struct own_tail *t = b->tailing.tails[0];
-        if (recovery_failure(b)) status->recovery = *recovery_failure(b);
+        if (tail_recovery_failure(b)) status->recovery = *tail_recovery_failure(b);
         if (!t) continue;
         status->kept_bytes += t->status.kept_bytes;
         if (t->status.health == TAIL_FENCED) {

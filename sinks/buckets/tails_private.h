@@ -62,9 +62,9 @@ int tail_adopt(struct bucket *b, const struct dsdn_text *whole, uint64_t after, 
 int tails_recover(struct bucket *b, struct dsdn_error *error);
 /* 0 if the bucket shows every write that was confirmed, as far as that is this run's business. */
 int tails_check_recovered(struct bucket *b, struct dsdn_error *error);
-void recovery_step(struct bucket *b);
-void recovery_free(struct bucket *b);
+void tail_recovery_step(struct bucket *b);
+void tail_recovery_free(struct bucket *b);
 /* NULL, or why the bucket cannot be served. */
-const struct dsdn_error *recovery_failure(const struct bucket *b);
+const struct dsdn_error *tail_recovery_failure(const struct bucket *b);
 
 #endif

@@ -15,7 +15,7 @@ enum {
     HOLD_MS = 5000,       /* for which a caller that has stopped asking keeps the bucket from being served */
 };
 
-struct recovery {
+struct tail_recovery {
     struct bucket_tail tail;
     struct tail_reader *reader; /* NULL: it waits for its turn, or has ended */
     struct dsdn_text whole;
@@ -27,7 +27,7 @@ struct recovery {
 
 static void close_reader(struct bucket *b)
 {
-    struct recovery *r = b->tailing.recovery;
+    struct tail_recovery *r = b->tailing.recovery;
     b->space->tail_readers -= r->reader != nullptr;
     tail_reader_close(r->reader);
     r->reader = nullptr;
@@ -35,7 +35,7 @@ static void close_reader(struct bucket *b)
     r->whole = (struct dsdn_text){};
 }
 
-void recovery_free(struct bucket *b)
+void tail_recovery_free(struct bucket *b)
 {
     if (!b->tailing.recovery) return;
     close_reader(b);
@@ -72,7 +72,7 @@ static uint64_t last_known_serial(const struct bucket *b)
 static int open_reader(struct bucket *b, struct dsdn_error *error)
 {
     struct space *s = b->space;
-    struct recovery *r = b->tailing.recovery;
+    struct tail_recovery *r = b->tailing.recovery;
     uint8_t secret[32];
     if (!s->options.remote->tails) return dsdn_fail(error, DSDN_E_IO, "this program cannot ask nodes for it");
     if (s->tail_readers == READERS_MAX) return DSDN_E_AGAIN;
@@ -90,7 +90,7 @@ static int open_reader(struct bucket *b, struct dsdn_error *error)
 /* After a failure of ours the record is gone, so the next try reads from the start. */
 static int take_record(struct bucket *b, struct dsdn_view record, struct dsdn_error *error)
 {
-    struct recovery *r = b->tailing.recovery;
+    struct tail_recovery *r = b->tailing.recovery;
     bool is_complete;
     int rc = tail_gather(&r->whole, record, &is_complete, error);
     if (!rc && is_complete) rc = tail_adopt(b, &r->whole, r->after, error);
@@ -102,7 +102,7 @@ static int take_record(struct bucket *b, struct dsdn_view record, struct dsdn_er
 
 static int read_some(struct bucket *b, struct dsdn_error *error)
 {
-    struct recovery *r = b->tailing.recovery;
+    struct tail_recovery *r = b->tailing.recovery;
     struct dsdn_view record;
     int rc = r->reader ? DSDN_OK : open_reader(b, error);
     for (size_t bytes = 0; !rc; bytes += record.len) {
@@ -120,7 +120,7 @@ static int read_some(struct bucket *b, struct dsdn_error *error)
 
 static void advance(struct bucket *b)
 {
-    struct recovery *r = b->tailing.recovery;
+    struct tail_recovery *r = b->tailing.recovery;
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (r->is_done || b->space->now_ms < r->retry_ms) return;
     int rc = read_some(b, &why);
@@ -140,8 +140,8 @@ static void advance(struct bucket *b)
 /* It is for the tail that the settings name now. */
 static int begin(struct bucket *b, struct dsdn_error *error)
 {
-    struct recovery *r = b->tailing.recovery;
-    if (r && !tails_is_same(&r->tail.place, &b->settings.tail.place)) recovery_free(b);
+    struct tail_recovery *r = b->tailing.recovery;
+    if (r && !tails_is_same(&r->tail.place, &b->settings.tail.place)) tail_recovery_free(b);
     if (b->tailing.recovery) return DSDN_OK;
     if (!(r = b->tailing.recovery = calloc(1, sizeof *r))) return tails_fail_memory(error);
     r->tail = b->settings.tail;
@@ -150,7 +150,7 @@ static int begin(struct bucket *b, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int report(const struct recovery *r, struct dsdn_error *error)
+static int report(const struct tail_recovery *r, struct dsdn_error *error)
 {
     if (r->is_done) return DSDN_OK;
     if (error) *error = r->state;
@@ -182,14 +182,14 @@ int tails_check_recovered(struct bucket *b, struct dsdn_error *error)
     return rc ? rc : dsdn_fail(error, DSDN_E_AGAIN, "taking over bucket %s", b->settings.name);
 }
 
-void recovery_step(struct bucket *b)
+void tail_recovery_step(struct bucket *b)
 {
     struct space *s = b->space;
     const bool is_ours = is_ours_to_recover(b);
-    struct recovery *r = b->tailing.recovery;
+    struct tail_recovery *r = b->tailing.recovery;
     if (r && (!tails_is_same(&r->tail.place, &b->settings.tail.place) ||
               (!is_ours && r->is_done && s->now_ms - r->asked_ms > HOLD_MS))) {
-        recovery_free(b);
+        tail_recovery_free(b);
         s->changed = true;
     }
     if (is_ours && space_log(s).live) (void)begin(b, nullptr);
@@ -199,12 +199,12 @@ void recovery_step(struct bucket *b)
     /* An idle bucket then depends on no node's tail. */
     if (write_tail(b, nullptr, nullptr, &r->state)) return;
     if (b->tailing.adopted) b->wanted = s->serial;
-    recovery_free(b);
+    tail_recovery_free(b);
     s->changed = true;
 }
 
-const struct dsdn_error *recovery_failure(const struct bucket *b)
+const struct dsdn_error *tail_recovery_failure(const struct bucket *b)
 {
-    const struct recovery *r = b->tailing.recovery;
+    const struct tail_recovery *r = b->tailing.recovery;
     return r && !r->is_done && r->state.code != DSDN_E_AGAIN ? &r->state : nullptr;
 }
