@@ -26,11 +26,6 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} cannot sync or commit its writes", runbook: an-s3-gateway-cannot-commit}
-      - alert: DsdnS3MirrorFails
-        expr: dsdn_unready{reason="MIRROR"} == 1
-        for: 5m
-        labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} cannot write to the mirror of its spool, so each write waits for a commit", runbook: an-s3-gateway-cannot-commit}
       - alert: DsdnS3Conflicts
         expr: increase(dsdn_s3_conflicts_total[1h]) > 0
         labels: {severity: ticket}
