@@ -219,6 +219,8 @@ static int apply_tier(struct s3_daemon_options *o, struct dsdn_error *error)
     enum { USUAL_COPIES = 3 };
     uint8_t tier = o->defaults.features.tier;
     if (!o->copies) o->copies = tier ? tier_copies(tier) : USUAL_COPIES;
+    if (tier && !tier_terms[tier].rpo_ms && o->ack == S3_ACK_SPOOL)
+        return dsdn_fail(error, DSDN_E_USAGE, "the tier %s may lose no confirmed write; leave out --ack spool", tier_terms[tier].name);
     return tier_check_redundancy(tier, o->copies, o->defaults.features.erasure.parity, error);
 }
 

@@ -1,20 +1,16 @@
 #!/bin/bash
-# Erases the data directory of a gateway under load, with a mirror and with --ack log, and reads back every object that got a 200.
-# The mirror is also filled and unmounted.
-# usage: test_s3_mirror.sh DIRECTORY with the programs
+# Destroys a gateway and one node under load, and reads back every write and deletion that got an answer.  A gateway that is taken over
+# confirms nothing, and a takeover is refused while too few nodes answer.
+# usage: test_s3_takeover.sh DIRECTORY with the programs
 set -u
-if [ "${2:-}" != inside ] && unshare --map-root-user --mount true 2>/dev/null; then
-    exec unshare --map-root-user --mount bash "$0" "$1" inside
-fi
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-needs namespaces
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(mktemp -d)
-gateway='' writers=()
+gateway='' former='' writers=()
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user HOME=$work
-trap '"$run" stop; umount -lq "$work/outer"; clean_up $gateway' EXIT
+trap '"$run" stop; clean_up $gateway $former' EXIT
 cd "$work" || exit 1
 
 prepare() { # DATA OPTION...
@@ -32,7 +28,6 @@ launch() { # OPTION...: sets $url
 s3() { curl -sf -m "$patience" --aws-sigv4 aws:amz:us-east-1:s3 -u "$user" -H x-amz-content-sha256:UNSIGNED-PAYLOAD "$url/$1" "${@:2}"; }
 is_answered_at() { s3 "${@:2}" -D headers -o out && file_has "x-dsdn-durability: $1" headers; } # LEVEL PATH OPTION...
 answered_at() { is_answered_at "$@" || fail "$2 was not answered at $1: $(cat headers)"; }
-reports() { curl -so out "$url/$1" && file_has "$2" out; }
 element() { [[ $(<out) =~ \<$1\>([^<]*) ]] && echo "${BASH_REMATCH[1]}"; }
 
 write_until_refused() { # FILE PREFIX
@@ -71,59 +66,65 @@ echo small >small
 head -c 300000 /dev/urandom >medium
 head -c 9M /dev/urandom >large
 : >answered
-mirror=outer/disk/mirror
-mount_disk() { mkdir -p "$1" && mount -t tmpfs -o size=1G none "$1" || exit 1; }
-mount_disk outer
-mount_disk outer/disk
 DSDN_S3=0 DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || { cat err; exit 1; }
-prepare second
 prepare data
-refuses 1 "same device as the spool" dsdn-s3 --data data --mirror near
-refuses 1 "needs --mirror" dsdn-s3 --data data --ack mirror
-refuses 1 "use --ack mirror" dsdn-s3 --data data --ack spool --mirror $mirror
-
-launch --mirror $mirror --volume-size 64MiB
-says "and to the mirror" gateway.err
-says "does not survive a reboot" gateway.err
-refuses 2 "a running gateway uses it" dsdn-s3 --data second --take-over --mirror $mirror
-s3 load -X PUT || fail "no bucket"
-await is_answered_at mirror load/first -T small || fail "the mirror is not used"
+launch --volume-size 64MiB --copies 2 --commit-every 3600
+says "synced on two nodes" gateway.err
+answered_at log load -X PUT
+await is_answered_at nodes load/first -T small || fail "the nodes confirm nothing: $(cat gateway.err)"
 answered_at log load/lock -T small -H 'If-None-Match: *'
 
-# ---- a mirror that fails ----
+upload_in_parts() { # KEY FILE LEVEL
+    local upload part
+    s3 "$1?uploads=" -X POST -o out
+    upload=$(element UploadId)
+    answered_at spool "$1?partNumber=1&uploadId=$upload" -T "$2"
+    part="<Part><PartNumber>1</PartNumber><ETag>$(md5sum <"$2" | cut -c-32)</ETag></Part>"
+    answered_at "$3" "$1?uploadId=$upload" -H Content-Type:application/xml -d "<CompleteMultipartUpload>$part</CompleteMultipartUpload>"
+    echo "$2 $1" >>answered
+}
 
-mount -o remount,size=1M outer/disk
-answered_at log load/full -T large
-await reports ready MIRROR || fail "a full mirror is not reported: $(cat out)"
-reports metrics "dsdn_s3_mirror_failing 1" || fail "the metric is not set"
-umount -l outer/disk
-await reports ready "no longer mounted" || fail "a missing mount is not reported: $(cat out)"
-answered_at log load/unmounted -T small
-[ ! -e $mirror ] || fail "it has written under the mount point"
-mount_disk outer/disk
-await reports metrics "dsdn_s3_mirror_failing 0" || fail "the mirror does not catch up"
+# ---- the gateway and a node are lost at once ----
 
-# ---- losing the disk ----
-
-erase_under_load mirrored 10
-refuses 1 "--take-over" dsdn-s3 --data data --mirror $mirror
-launch --take-over --mirror $mirror
-says "replayed" gateway.err
-erase_under_load again 2
-launch --take-over --mirror $mirror
+upload_in_parts load/parts medium nodes
+answered_at nodes load/first -X DELETE
+erase_under_load first 2
+"$run" kill 1
+launch --take-over
 has_all
+! s3 load/first -o out || fail "a deleted object has returned"
+"$run" again 1
+
+# ---- a gateway that is still running ----
+
+await is_answered_at nodes load/second -T small || fail "the new gateway gets no tail: $(cat gateway.err)"
+echo "small load/second" >>answered
+former=$gateway former_url=$url former_user=$user
+kill -STOP $former
+mv data former
+prepare data
+launch --take-over
+kill -CONT $former
+! url=$former_url user=$former_user s3 load/second -X DELETE || fail "the old gateway confirms a deletion"
+kill -KILL $former
+wait $former 2>/dev/null
+former=''
+
+# ---- too few nodes ----
+
+await is_answered_at nodes load/third -T small || fail "the third gateway gets no tail: $(cat gateway.err)"
 ends 0 dsdn bucket flush
 erase
+for node in 1 2 3 4; do "$run" kill $node; done
+rm -r dev/node-[1-4]/tails
+for node in 1 2 3 4; do "$run" again $node; done
+refuses 2 "--accept-loss" dsdn bucket take-over load
+refuses 2 "--accept-loss" timeout "$patience" dsdn-s3 --data data --listen 127.0.0.1:0 --poll 40 --take-over
 
-launch --take-over --ack log
-s3 load/parts?uploads= -X POST -o out
-upload=$(element UploadId)
-answered_at spool "load/parts?partNumber=1&uploadId=$upload" -T medium
-part="<Part><PartNumber>1</PartNumber><ETag>$(md5sum <medium | cut -c-32)</ETag></Part>"
-answered_at log "load/parts?uploadId=$upload" -H Content-Type:application/xml -d "<CompleteMultipartUpload>$part</CompleteMultipartUpload>"
-echo "medium load/parts" >>answered
-erase_under_load logged 2
-launch --erasure 8+4
+launch --take-over --accept-loss --ack log
+upload_in_parts load/more-parts medium log
+erase_under_load logged 1
+launch --take-over --erasure 8+4
 until_says "needs nodes of 14 operators" gateway.err
 has_all
 echo "$(wc -l <answered) objects were read back"
