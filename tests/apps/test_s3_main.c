@@ -45,6 +45,7 @@ static const struct field fields[] = {
     PARSED("volume-size DSDN_S3_VOLUME_SIZE"),
     PARSED("lock-max DSDN_S3_LOCK_MAX"),
     PLAIN("take-over", take_over),
+    PLAIN("accept-loss", accept_loss),
     PLAIN("oidc DSDN_S3_OIDC", oidc),
     PLAIN("oidc-roles DSDN_S3_OIDC_ROLES", oidc_roles),
     RANGE("gas-price DSDN_S3_GAS_PRICE", gas_price, 1, 1000000000),
