@@ -25,6 +25,7 @@ static void free_if_over(struct task *t)
     if (t->download) bucket_download_free(t->download);
     free(t->body.bytes);
     free(t->working.bytes);
+    dsdn_text_free(&t->early);
     if (t->share) --*t->share;
     t->tasks->stats.active--;
     t->protocol->free(t);
@@ -177,8 +178,13 @@ static void watch_progress(struct task *t)
     struct space_status status;
     space_status(t->tasks->options.space, t->target, &status);
     const uint64_t work = status.packs.unstored_bytes > TAILS_WRITE_MAX ? status.upkeep_work + status.packs.stored_bytes : t->work;
-    if (work != t->work) task_progress(t);
+    const bool has_progressed = t->work && work != t->work;
     t->work = work;
+    if (has_progressed) task_progress(t);
+    if (t->status)
+        task_pad_early(t);
+    else if (has_progressed && t->keeps_alive && clock_ticks() - t->settling_ms >= t->tasks->options.wait_ms / 2)
+        t->keeps_alive(t);
 }
 
 static int settle(struct task *t)
@@ -189,7 +195,7 @@ static int settle(struct task *t)
     int rc = bucket_confirm(t->target, t->serial, scope_of(t), &level, &t->error);
     if (rc == DSDN_E_AGAIN && level >= BUCKET_LOG) watch_progress(t);
     if (rc && !(rc == DSDN_E_EXISTS && t->write == TASK_UNCHANGED)) return rc;
-    if (!t->writes_more) dsdn_answer_header(t->request, "x-dsdn-durability", names[level]);
+    if (!t->writes_more && !t->status) dsdn_answer_header(t->request, "x-dsdn-durability", names[level]);
     return task_then(t, t->then);
 }
 
@@ -197,6 +203,7 @@ int task_settle(struct task *t, struct bucket *bucket, uint64_t serial, enum tas
 {
     t->written = write != TASK_UNCHANGED;
     t->target = bucket;
+    t->settling_ms = clock_ticks();
     t->serial = serial;
     t->write = write;
     t->level = level_of(t, write);
