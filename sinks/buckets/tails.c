@@ -197,7 +197,7 @@ static void begin_if_due(struct bucket *b)
 static bool is_worth_naming(const struct bucket *b, size_t slot)
 {
     const struct own_tail *old = b->tailing.tails[0];
-    return slot == 0 || old->until || old->is_broken ||
+    return slot == 0 || b->cleared > old->since || old->is_broken ||
            tail_writer_place(b->tailing.tails[1]->writer)->node_cnt > old->status.working_nodes;
 }
 
@@ -396,7 +396,7 @@ int bucket_confirm(struct bucket *b, uint64_t serial, enum confirm_scope scope, 
     struct space *s = b->space;
     int rc = bucket_follow(b, error);
     if (rc || (rc = bucket_check_writer(b, error))) return rc;
-    if (scope != CONFIRM_ALL && serial && serial <= b->tailing.fenced)
+    if ((scope != CONFIRM_ALL || b->first) && serial && serial <= b->tailing.fenced)
         return dsdn_fail(error, DSDN_E_LOCKED, "another writer took over bucket %s meanwhile", b->settings.name);
     if (*level != BUCKET_NODES) return space_reached(s, b, serial, *level, error);
 
