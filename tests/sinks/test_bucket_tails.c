@@ -7,8 +7,19 @@
 static int setup(void **state)
 {
     rig_setup(state);
+    rig.tails = fake_tails_new(TAIL_NODES + 1);
     for (int i = 0; i < RIG_SIDES; i++) rig.sides[i].options.claims = rig.sides[i].options.exclusive = true;
     return 0;
+}
+
+static void stop_node(const uint8_t key[32], bool is_down)
+{
+    rig.tails->nodes[key[0] - 1].is_down = is_down;
+}
+
+static void destroy_node(const uint8_t key[32])
+{
+    fake_tails_restart(rig.tails, key[0] - 1U, true);
 }
 
 static int try_confirm(struct side *s, uint64_t serial, enum confirm_scope scope, enum bucket_level *level)
@@ -97,7 +108,7 @@ static void writes_and_deletions_survive_the_gateway_and_any_node(void **state)
         assert_int_equal(rig.net->count.moves, moves);
         destroy_node(place_of(a).nodes[lost]);
         destroy(a);
-        destroy(take_over(1) );
+        destroy(take_over(1));
         struct side *reader = side_start(2);
         rig_expect(reader->bucket, "key", "two");
         rig_expect(reader->bucket, "first", NULL);
