@@ -96,6 +96,13 @@ static inline void gw_start(void)
     RIG_OK(dsdn_server_new(&options, &gw.server, &rig.error));
 }
 
+/* Another process that may write beside the gateway, as the commands of its home do. */
+static inline struct side *gw_start_command(void)
+{
+    rig.sides[1].options.writer = rig.sides[0].options.writer;
+    return side_start(1);
+}
+
 static inline void gw_stop(void)
 {
     dsdn_server_free(gw.server);
@@ -112,7 +119,6 @@ static inline int gw_setup(void **state)
     rig_setup(state);
     rig.tails = fake_tails_new(TAIL_NODES);
     rig.sides[0].options.claims = true;
-    rig.sides[1].options.writer = rig.sides[0].options.writer; /* as the commands of the gateway's home */
     memset(&gw, 0, sizeof gw);
     RIG_OK(loop_open(&gw.loop, &rig.error));
     dsdn_text_init(&gw.got, 64 << 20, 0);
