@@ -264,7 +264,7 @@ static void describe_nodes(const struct tail_writer *w, struct tail_status *stat
         const struct member *m = &w->members[i];
         const char *why = find_trouble(w, m);
         if (why) tail_explain(text, sizeof text, place->nodes[i], why);
-        status->working_nodes += !why;
+        if (!why) status->working_nodes++;
         status->wants_replacement |= m->is_lost || (m->pause_ms && !m->is_over_limit && w->now_ms - m->failed_ms >= REPLACE_MS);
         for (uint32_t j = 0; !why && j < i; j++)
             has_quorum |= !find_trouble(w, &w->members[j]) && tail_placing_is_quorum(&w->placing, i, j);

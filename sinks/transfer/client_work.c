@@ -186,10 +186,18 @@ static bool awaits_earlier_tail_request(const struct dsdn_client *c, const struc
     return false;
 }
 
-/* An older node would answer without a mac, which ends the session for all transfers. */
+/* An older node would answer without a mac, which ends the session for all transfers.  Only a new
+ * session shows that it has been upgraded since. */
 static bool may_ask_about_tail(struct dsdn_client *c, struct transfer *t)
 {
-    if (c->peers[t->holders[0].peer].has_tails) return !awaits_earlier_tail_request(c, t);
+    enum { GREET_AGAIN_MS = 30000 };
+    struct peer *p = &c->peers[t->holders[0].peer];
+    if (p->has_tails) return !awaits_earlier_tail_request(c, t);
+    if (!p->request_cnt && c->now_ms - p->session.hello_ms >= GREET_AGAIN_MS) {
+        dsdn_client_forget(c, t->holders[0].peer);
+        p->wanted = true;
+        return false;
+    }
     t->ended = true;
     t->code = dsdn_fail(&t->error, DSDN_E_UPGRADE_REQUIRED, "its release does not support tails");
     return false;
