@@ -193,6 +193,7 @@ struct call {
     size_t request_len;
     char *header;    /* HTTP: one header line, or NULL */
     bool get;        /* HTTP */
+    const char *method; /* HTTP: static; not NULL: in place of `get`, and with Host and Content-Length */
     bool persistent; /* connect again after a refusal */
     void (*ended)(struct call *call); /* called outside the process; the client then calls call_release */
     void *client;
