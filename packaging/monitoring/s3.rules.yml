@@ -5,7 +5,7 @@ groups:
       - alert: DsdnS3WritesNotCommitted
         expr: dsdn_s3_unpublished_age_seconds > 1800
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} has had writes only on its own disk for over 30 minutes; see its /ready", runbook: an-s3-gateway-cannot-commit}
+        annotations: {summary: "{{ $labels.instance }} has had uncommitted writes for over 30 minutes; see its /ready", runbook: an-s3-gateway-cannot-commit}
       - alert: DsdnS3SpoolFills
         expr: dsdn_s3_unpublished_bytes > 0.8 * dsdn_s3_spool_limit_bytes
         for: 15m

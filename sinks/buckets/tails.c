@@ -55,6 +55,11 @@ static bool is_named(const struct own_tail *t, const struct bucket_settings *set
     return place_of(t) && tails_is_same(place_of(t), &settings->tail.place);
 }
 
+static bool is_failing(const struct own_tail *t)
+{
+    return t->is_broken || t->is_late || t->status.health == TAIL_STALLED;
+}
+
 static void drop(struct bucket *b, size_t slot)
 {
     struct own_tail **tails = b->tailing.tails, *t = tails[slot];
@@ -197,7 +202,7 @@ static void begin_if_due(struct bucket *b)
 static bool is_worth_naming(const struct bucket *b, size_t slot)
 {
     const struct own_tail *old = b->tailing.tails[0];
-    return slot == 0 || b->cleared > old->since || old->is_broken ||
+    return slot == 0 || b->cleared > old->since || is_failing(old) ||
            tail_writer_place(b->tailing.tails[1]->writer)->node_cnt > old->status.working_nodes;
 }
 
@@ -309,11 +314,6 @@ static void forget_omitted(const struct bucket *b, struct own_tail *t)
     while (!b->owed_cnt && b->first && cnt < set->cnt && set->ids[cnt] < b->first->header.serial) cnt++;
     if (!b->first && !b->owed_cnt) cnt = set->cnt;
     if (cnt) memmove(set->ids, set->ids + cnt, (set->cnt -= cnt) * sizeof *set->ids);
-}
-
-static bool is_failing(const struct own_tail *t)
-{
-    return t->is_broken || t->is_late || t->status.health == TAIL_STALLED;
 }
 
 static void step_tail(struct bucket *b, size_t slot)
