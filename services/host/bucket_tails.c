@@ -5,6 +5,7 @@
 #include "roles/registry/queries.h"
 #include "sinks/files/layout.h"
 #include "sinks/transfer/tail_request.h"
+#include "statemachine/partial.h"
 
 #include <stdio.h>
 #include <stdlib.h>
