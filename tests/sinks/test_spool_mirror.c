@@ -209,7 +209,8 @@ static void test_older_spool_is_brought_up_to_date(void **state)
     (void)state;
     struct side *a = side_start(0);
     size_t len;
-    RIG_OK(space_reached(a->space, NULL, rig_put(a->bucket, "name", "one"), BUCKET_SPOOL, &rig.error));
+    const uint64_t serial = rig_put(a->bucket, "name", "one");
+    RIG_OK(space_reached(a->space, NULL, serial, BUCKET_SPOOL, &rig.error));
     uint8_t *backup = slurp(sub(&a->dir, "journal").text, &len);
     rig_put(a->bucket, "later", "two");
     dsdn_journal_close(store_mirror(a));
