@@ -45,6 +45,13 @@ struct bucket_settings {
     struct bucket_features features;
 };
 
+/* Of the record that has these settings. */
+static inline unsigned bucket_format(const struct bucket_settings *settings)
+{
+    if (settings->format1) return 1;
+    return settings->tail.origin ? 3 : 2;
+}
+
 /* The copies of loose packs and of volumes without a code.  They survive as many failures as a stripe. */
 static inline uint8_t bucket_copies(const struct bucket_settings *settings)
 {

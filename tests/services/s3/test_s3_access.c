@@ -360,7 +360,7 @@ static void the_policy_of_another_writer_applies(void **state)
     (void)state;
     side_flush(&rig.sides[0]);
     ASK(200, "", "GET /test/k");
-    struct space *other = side_start(1)->space;
+    struct space *other = gw_start_command()->space;
     RIG_OK(space_find(other, "test", &bucket, &rig.error));
     RIG_OK(bucket_write(bucket, &(struct bucket_change){.entry = &entry}, 1, 0, NULL, &rig.error));
     bucket_release(bucket);

@@ -93,6 +93,7 @@ INSTEAD(int, remote_open_on_host,
 {
     assert_int_equal(o->gas_price, options.gas_price);
     rig.sides[0].writer = fake_join(rig.net, o->key->public_key);
+    rig.sides[0].writer->remote.tails = fake_tails_join(rig.tails, o->key->public_key);
     return DSDN_OK;
 }
 
@@ -197,7 +198,9 @@ static int setup(void **state)
 {
     rig_setup(state);
     rig.net->time_ms = NOW_MS - DAY_MS; /* a write is never dated before the log */
+    rig.tails = fake_tails_new(TAIL_NODES);
     memset(&gw, 0, sizeof gw);
+    gw.turns = true;
     RIG_OK(loop_open(&gw.loop, &rig.error));
     RIG_OK(workers_new(1, loop_wake, &gw.loop, &gw.options.jobs, &rig.error));
     dsdn_text_init(&gw.got, 1 << 20, 0);
@@ -352,7 +355,7 @@ static void take_over_two_buckets(void)
     assert_false(s3_daemon_serves(d));
     tick(HOST_LIVE, 1);
     assert_true(s3_daemon_serves(d));
-    for (int i = 0; i < 10; i++, rig_step())
+    for (int i = 0; i < 10; i++, rig_turn())
         assert_int_equal(d->host.service->duties(d, &rig.error), DSDN_OK);
     assert_true(!d->taking_over && logged_has("bucket one from host-b") && !logged_has("bucket test"));
     ASK(200, "", "PUT /one/k");
@@ -679,7 +682,7 @@ static void take_over_what_can_be_read(void)
     int rc = DSDN_OK;
     tick(HOST_LIVE, 0);
     list_result = DSDN_E_INCOMPLETE;
-    for (int i = 0; !rc && i < 10; i++, rig_step()) rc = d->host.service->duties(d, &rig.error);
+    for (int i = 0; !rc && i < 10; i++, rig_turn()) rc = d->host.service->duties(d, &rig.error);
     list_result = DSDN_OK;
     assert_true(rc == DSDN_E_INCOMPLETE && logged("bucket test from host-b"));
     for (int i = 0; i < 4; i++) { /* each failure of upkeep is logged once */
