@@ -232,6 +232,13 @@ static int teardown(void **state)
     return rig_teardown(state);
 }
 
+/* So that a confirmed write is all that the spool has, and the log makes no batch. */
+static void answer_from_the_spool(void)
+{
+    s3_api_tasks(gw.api)->options.ack = S3_ACK_SPOOL;
+    gw.turns = false;
+}
+
 static void use_registry(void)
 {
     gw.server = d->host.second_server;
@@ -440,6 +447,7 @@ static void a_request_waits_fifty_seconds_or_five_minutes_for_the_log(void)
 {
     tick(HOST_LIVE, 0);
     ASK(200, "", "PUT /test");
+    gw.turns = false;
     assert_int_equal(time_out("PUT /test/k\nif-none-match:*", 300000), 503);
     assert_true(logged("PutObject failed"));
     use_registry();
@@ -511,6 +519,7 @@ static void metrics_show_requests_the_spool_and_the_funds(void)
                                    .balance = 14,
                                    .paid_bytes = 15};
     dates = (struct remote_dates){.lease_ms = NOW_MS + 3 * DAY_MS - 1, .funded_ms = UINT64_MAX};
+    answer_from_the_spool();
     d->space->commits = 16;
     d->space->conflicts = 17;
     tick(HOST_LIVE, 0);
@@ -577,6 +586,7 @@ static void expect_draining_for(enum host_phase phase, uint64_t ms)
 
 static void stop_without_a_commit(void)
 {
+    answer_from_the_spool();
     tick(HOST_LIVE, 0);
     ASK(200, "", "PUT /test");
     expect_draining_for(HOST_LIVE, 60000);
@@ -648,6 +658,7 @@ static void hold_then_serve(void)
     tick(HOST_LIVE, 0);
     assert_int_equal(gw_close(fd), 200);
 
+    gw.turns = false;
     fd = gw_open("PUT /test/k\nif-none-match:*", 0);
     GW_UNTIL(s3_api_stats(gw.api).waiting);
     ticks = rig.now_ms;
