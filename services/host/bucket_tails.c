@@ -40,7 +40,8 @@ static uint32_t count_siblings(const struct tail_candidates *c, const struct dsd
 }
 
 /* A node of an operator that has the fewest candidates so far, or NULL. */
-static const struct dsdn_row_node *draw_next(const struct dsdn_state *s, uint64_t seed, const struct tail_candidates *c)
+static const struct dsdn_row_node *draw_next(const struct dsdn_state *s, uint64_t seed,
+                                             const struct tail_candidates *c)
 {
     const struct dsdn_table *nodes = dsdn_table_whole(s, dsdn_TABLE_node);
     const struct dsdn_row_node *best = NULL;
@@ -66,7 +67,8 @@ static void list_candidates(void *self, uint64_t seed, struct tail_candidates *c
     *c = (struct tail_candidates){};
     if (!remote_is_live(self)) return; /* an old state may have fewer operators than the network */
     c->has_several_operators = dsdn_layout_known_operators(s) > 1;
-    for (const struct dsdn_row_node *node; c->cnt < TAIL_CANDIDATES_MAX && (node = draw_next(s, seed, c)); c->cnt++) {
+    for (const struct dsdn_row_node *node; c->cnt < TAIL_CANDIDATES_MAX && (node = draw_next(s, seed, c));
+         c->cnt++) {
         memcpy(c->nodes[c->cnt].key, node->id, 32);
         memcpy(c->nodes[c->cnt].operator, node->operator, 32);
     }
@@ -122,7 +124,9 @@ static void tell(void *self, const uint8_t node[32], const struct tail_ask *ask)
     uint8_t bytes[DSDN_TAIL_ASK_BYTES];
     dsdn_transfer_id id;
     tail_ask_encode(ask, bytes);
-    (void)dsdn_client_tail(r->options.transfers, &(struct dsdn_tail_request){.node = node, .ask = bytes, .is_silent = true}, &id, NULL);
+    (void)dsdn_client_tail(r->options.transfers,
+                           &(struct dsdn_tail_request){.node = node, .ask = bytes, .is_silent = true}, &id,
+                           NULL);
 }
 
 bool remote_tails_take(struct remote *r, const struct dsdn_client_out *out)
@@ -146,6 +150,7 @@ bool remote_tails_take(struct remote *r, const struct dsdn_client_out *out)
 
 void remote_tails_open(struct remote *r)
 {
-    r->tails = (struct tail_network){.self = r, .candidates = list_candidates, .begin = begin_call, .cancel = cancel_call, .tell = tell};
+    r->tails = (struct tail_network){
+        .self = r, .candidates = list_candidates, .begin = begin_call, .cancel = cancel_call, .tell = tell};
     if (r->options.key) r->calls.tails = &r->tails;
 }

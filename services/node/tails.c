@@ -23,7 +23,8 @@ static void on_failure(void *self, const struct dsdn_error *why)
     if (why->code == DSDN_E_IO || why->code == DSDN_E_NO_SPACE)
         disk_note_failure(p, why);
     else
-        dsdn_line(&p->host.lines, DSDN_WARN, "store", "a tail was lost, so its owner will use other nodes: %s: %s", why->file, why->message);
+        dsdn_line(&p->host.lines, DSDN_WARN, "store",
+                  "a tail was lost, so its owner will use other nodes: %s: %s", why->file, why->message);
 }
 
 bool node_tails_open(struct node_service *p)
@@ -31,8 +32,10 @@ bool node_tails_open(struct node_service *p)
     struct dsdn_error why = DSDN_ERROR_INIT;
     char dir[4096];
     const struct tail_store_options options = {.dir = dir, .failed = on_failure, .self = p};
-    if (node_path(p->options, "chunks/tails", dir, &why) || tail_store_open(&options, clock_ticks(), &p->tails.store, &why))
-        dsdn_line(&p->host.lines, DSDN_WARN, "store", "this node serves no tails until it is restarted: %s", why.message);
+    if (node_path(p->options, "chunks/tails", dir, &why) ||
+        tail_store_open(&options, clock_ticks(), &p->tails.store, &why))
+        dsdn_line(&p->host.lines, DSDN_WARN, "store", "this node serves no tails until it is restarted: %s",
+                  why.message);
     return p->tails.store != NULL;
 }
 

@@ -1,6 +1,7 @@
 /* tails.h: serves the journal tails of owners (sinks/tails/store.h) from DATA/chunks/tails.
  *
- * An owner's confirmation waits for each sync, so tails have workers of their own, which no chunk keeps busy. */
+ * An owner's confirmation waits for each sync, so tails have workers of their own, which no chunk keeps busy.
+ */
 #ifndef DSDN_SERVICES_NODE_TAILS_H
 #define DSDN_SERVICES_NODE_TAILS_H
 
@@ -10,8 +11,8 @@ struct node_service;
 struct request;
 
 struct node_tails {
-    struct tail_store *store; /* NULL: its folder cannot be read */
-    struct workers *workers; /* NULL until the first job */
+    struct tail_store *store;        /* NULL: its folder cannot be read */
+    struct workers *workers;         /* NULL until the first job */
     struct tail_store_counts counts; /* as of the last step */
     uint64_t measure_ms, tidy_ms;    /* when those are due */
 };

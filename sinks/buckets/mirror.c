@@ -77,7 +77,8 @@ static int read_pack(struct contents *c, struct dsdn_view record, struct dsdn_er
     struct pack_found parsed;
     if (record.len > PACK_HEAD_LEN && record.len - PACK_HEAD_LEN < sizeof pack.name)
         memcpy(pack.name, record.bytes + PACK_HEAD_LEN, record.len - PACK_HEAD_LEN);
-    if (!pack_name_parse(pack.name, true, &parsed)) return dsdn_fail(error, DSDN_E_FORMAT, "a record names no pack");
+    if (!pack_name_parse(pack.name, true, &parsed))
+        return dsdn_fail(error, DSDN_E_FORMAT, "a record names no pack");
     pack.len = dsdn_load32(record.bytes + 1);
     pack.crc = dsdn_load32(record.bytes + 5);
     struct mirrored_pack *known = find_pack(c, pack.name);
@@ -127,7 +128,8 @@ static int read_journal(struct contents *c, const char *path, struct dsdn_error 
 
 /* ---- its packs ---- */
 
-static int restore_pack(const struct space_options *o, const struct mirrored_pack *pack, struct dsdn_error *error)
+static int restore_pack(const struct space_options *o, const struct mirrored_pack *pack,
+                        struct dsdn_error *error)
 {
     const struct path from = path_in(o->mirror->dir, "packs", pack->name);
     uint8_t *bytes;
@@ -201,7 +203,8 @@ static bool is_copy_of_spool(const struct contents *c)
 /* An empty mirror is newer too if another gateway has published the spool's transactions from it. */
 static bool is_newer_than_spool(const struct contents *c)
 {
-    return !is_copy_of_spool(c) && (c->found.transactions || (c->space->journal.live_bytes && continues_spool(c)));
+    return !is_copy_of_spool(c) &&
+           (c->found.transactions || (c->space->journal.live_bytes && continues_spool(c)));
 }
 
 /* The journal comes last, so a replay that is interrupted is repeated. */
@@ -209,10 +212,11 @@ static int replay(struct contents *c, struct dsdn_error *error)
 {
     struct space *s = c->space;
     if (!continues_spool(c))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "it and the spool have writes of different gateways; to keep both, run without --mirror until "
-                         "`dsdn bucket flush` succeeds, move %.100s away, and start with --take-over and --mirror",
-                         s->options.dir);
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "it and the spool have writes of different gateways; to keep both, run without --mirror until "
+            "`dsdn bucket flush` succeeds, move %.100s away, and start with --take-over and --mirror",
+            s->options.dir);
     if (!s->options.mirror->replay)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "it is newer than the spool, and may have writes that the network lacks; start with "
@@ -268,7 +272,8 @@ int spool_mirror_open(struct space *s, struct dsdn_error *error)
     if (!o || !space_writes(s)) return DSDN_OK;
     if (strlen(o->dir) >= DIR_CAP || strlen(s->options.dir) >= DIR_CAP)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the mirror or of the spool is too long");
-    if (!(s->mirror = calloc(1, sizeof *s->mirror))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the mirror");
+    if (!(s->mirror = calloc(1, sizeof *s->mirror)))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the mirror");
     dsdn_text_init(&contents.records, SIZE_MAX / 2, 0);
     int rc = recover(&contents, &is_optional, &why);
     dsdn_text_free(&contents.records);

@@ -12,7 +12,7 @@
  * lacks.  It also fails if the mirror cannot be read, while the spool is new or with `replay`. */
 struct mirror_options {
     const char *dir;
-    bool replay;                /* writes that only the mirror has are copied to the spool */
+    bool replay;                 /* writes that only the mirror has are copied to the spool */
     void (*opening)(void *self); /* called for each pack that space_open copies.  May be NULL */
     void *self;
 };

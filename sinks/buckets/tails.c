@@ -2,7 +2,8 @@
  *
  *     begun --(nodes accept it)--> named in the spool --(commit)--> named by the head --(commit)--> dropped
  *
- * A tail gets every transaction after the one that names it.  So while one replaces another, both get them. */
+ * A tail gets every transaction after the one that names it.  So while one replaces another, both get them.
+ */
 #include "sinks/buckets/tails_private.h"
 
 #include "log/array.h"
@@ -13,12 +14,12 @@
 #include <sys/param.h>
 
 enum {
-    LATE_MS = 5000,           /* without progress, until a write waits for the log as well */
-    CREATING_MS = 2000,       /* that a commit waits for a new tail, so that it can name that too */
-    RETRY_MS = 60000,         /* after a replacement that was no better */
-    UNSYNCED_MAX = 16 << 20,  /* bytes on their way to the nodes */
-    STEP_BYTES = 4 << 20,     /* that one step encrypts for a tail */
-    KEPT_MAX = 256 << 20,     /* of all tails, until commits are due; nodes take four times as much */
+    LATE_MS = 5000,          /* without progress, until a write waits for the log as well */
+    CREATING_MS = 2000,      /* that a commit waits for a new tail, so that it can name that too */
+    RETRY_MS = 60000,        /* after a replacement that was no better */
+    UNSYNCED_MAX = 16 << 20, /* bytes on their way to the nodes */
+    STEP_BYTES = 4 << 20,    /* that one step encrypts for a tail */
+    KEPT_MAX = 256 << 20,    /* of all tails, until commits are due; nodes take four times as much */
     ENDS_TAIL = BUCKET_SET_DELETED | BUCKET_SET_WRITER,
     BEGINS_BUCKET = TRANSACTION_CREATES | TRANSACTION_CLAIMS,
 };
@@ -127,9 +128,10 @@ int tails_check_fence(const struct bucket *b, struct dsdn_error *error)
 {
     for (size_t slot = 0; slot < 2 && b->tailing.tails[slot]; slot++)
         if (b->tailing.tails[slot]->status.health == TAIL_FENCED)
-            return dsdn_fail(error, DSDN_E_LOCKED,
-                             "another writer has begun to take over bucket %s; if it has given up, restart this gateway",
-                             b->settings.name);
+            return dsdn_fail(
+                error, DSDN_E_LOCKED,
+                "another writer has begun to take over bucket %s; if it has given up, restart this gateway",
+                b->settings.name);
     return DSDN_OK;
 }
 
@@ -164,7 +166,8 @@ static bool is_needed(void *self, const uint8_t id[TAIL_ID_BYTES])
 static void begin(struct bucket *b, size_t slot)
 {
     struct space *s = b->space;
-    struct tail_writer_options options = {.network = s->options.remote->tails, .is_needed = is_needed, .self = s};
+    struct tail_writer_options options = {
+        .network = s->options.remote->tails, .is_needed = is_needed, .self = s};
     struct own_tail *t = calloc(1, sizeof *t);
     if (!t) return;
     tails_secret(s, options.secret);
@@ -184,8 +187,8 @@ static bool may_have_tail(struct bucket *b)
 {
     static const struct bucket_writer nobody;
     return b->space->options.remote->tails && !b->settings.deleted &&
-           memcmp(b->settings.writer.id, nobody.id, sizeof nobody.id) != 0 && !bucket_check_writer(b, nullptr) &&
-           !tails_check_recovered(b, nullptr);
+           memcmp(b->settings.writer.id, nobody.id, sizeof nobody.id) != 0 &&
+           !bucket_check_writer(b, nullptr) && !tails_check_recovered(b, nullptr);
 }
 
 static void begin_if_due(struct bucket *b)
@@ -250,7 +253,8 @@ static void take(struct bucket *b, struct own_tail *t, const struct transaction 
     t->taken = h->serial;
     if (h->which & ENDS_TAIL)
         t->until = h->serial;
-    else if (h->flags & (TRANSACTION_UPKEEP | TRANSACTION_MOVES | BUCKET_PART) || h->which & TRANSACTION_SETS_TAIL)
+    else if (h->flags & (TRANSACTION_UPKEEP | TRANSACTION_MOVES | BUCKET_PART) ||
+             h->which & TRANSACTION_SETS_TAIL)
         leave_out(t, false);
     else if (h->serial <= b->published || h->which & BEGINS_BUCKET || !tail_sending_begin(&t->sending, b, x))
         leave_out(t, true);
@@ -397,13 +401,15 @@ int bucket_confirm(struct bucket *b, uint64_t serial, enum confirm_scope scope, 
     int rc = bucket_follow(b, error);
     if (rc || (rc = bucket_check_writer(b, error))) return rc;
     if ((scope != CONFIRM_ALL || b->first) && serial && serial <= b->tailing.fenced)
-        return dsdn_fail(error, DSDN_E_LOCKED, "another writer took over bucket %s meanwhile", b->settings.name);
+        return dsdn_fail(error, DSDN_E_LOCKED, "another writer took over bucket %s meanwhile",
+                         b->settings.name);
     if (*level != BUCKET_NODES) return space_reached(s, b, serial, *level, error);
 
     b->tailing.is_wanted |= scope != CONFIRM_ALL || b->unpublished;
     begin_if_due(b);
     const enum standing standing = standing_of(b, serial, scope);
-    if (standing == ON_THE_WAY) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for two nodes to sync the write");
+    if (standing == ON_THE_WAY)
+        return dsdn_fail(error, DSDN_E_AGAIN, "waiting for two nodes to sync the write");
     if (scope == CONFIRM_PART) {
         *level = BUCKET_SPOOL;
         if (standing == NOT_ON_NODES && !space_log(s).live)

@@ -51,7 +51,8 @@ void tail_sending_end(struct tail_sending *sending);
 bool tail_append_gap(struct tail_writer *writer, uint64_t *end);
 
 /* Adds a record to `whole`, and sets *is_complete with the last one of a transaction. */
-int tail_gather(struct dsdn_text *whole, struct dsdn_view record, bool *is_complete, struct dsdn_error *error);
+int tail_gather(struct dsdn_text *whole, struct dsdn_view record, bool *is_complete,
+                struct dsdn_error *error);
 /* Repeats a gathered transaction, unless its serial is `after` or lower.  Its bytes go into new packs. */
 int tail_adopt(struct bucket *b, const struct dsdn_text *whole, uint64_t after, struct dsdn_error *error);
 

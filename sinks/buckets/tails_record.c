@@ -21,7 +21,8 @@ enum { WHOLE_MAX = 2 * (TRANSACTION_MAX + TAILS_WRITE_MAX) };
 void tails_secret(const struct space *s, uint8_t secret[32])
 {
     static const char purpose[] = "DSDN-tail-v1";
-    (void)crypto_generichash(secret, 32, (const uint8_t *)purpose, strlen(purpose), s->options.key->secret, 32);
+    (void)crypto_generichash(secret, 32, (const uint8_t *)purpose, strlen(purpose), s->options.key->secret,
+                             32);
 }
 
 static int compare_spans(const void *left, const void *right)
@@ -83,7 +84,8 @@ static void put_spans(struct tail_sending *g, struct span_list *list)
     size_t kept = 0;
     if (list->cnt) qsort(list->items, list->cnt, sizeof *list->items, compare_spans);
     for (size_t i = 0; i < list->cnt; i++)
-        if (!kept || compare_spans(&list->items[kept - 1], &list->items[i])) list->items[kept++] = list->items[i];
+        if (!kept || compare_spans(&list->items[kept - 1], &list->items[i]))
+            list->items[kept++] = list->items[i];
     put_number(&g->head, kept);
     g->spans_at = g->head.len;
     for (size_t i = 0; i < kept; i++) {
@@ -120,7 +122,8 @@ static bool fill_piece(struct tail_sending *g, struct bucket *b, uint8_t *piece,
     memcpy(piece, head + g->head_at, at);
     g->head_at += at;
     while (at < len) {
-        const struct bucket_span span = bytes_get_span(&(struct bytes_in){head + g->spans_at, head + g->head.len, false});
+        const struct bucket_span span =
+            bytes_get_span(&(struct bytes_in){head + g->spans_at, head + g->head.len, false});
         const uint32_t taken = (uint32_t)MIN(len - at, span.len - g->span_at);
         const struct bucket_span part = {span.pack, span.offset + g->span_at, taken};
         if (!packs_read_local(b->space->packs, &b->id, part, piece + at)) return false;

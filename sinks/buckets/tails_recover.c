@@ -65,7 +65,8 @@ static uint64_t last_known_serial(const struct bucket *b)
 {
     uint64_t serial = b->settings.tail.through;
     for (const struct transaction *t = b->unpublished; t; t = t->next)
-        if (t->source_origin == b->settings.tail.origin && t->source_serial > serial) serial = t->source_serial;
+        if (t->source_origin == b->settings.tail.origin && t->source_serial > serial)
+            serial = t->source_serial;
     return serial;
 }
 
@@ -129,10 +130,11 @@ static void advance(struct bucket *b)
     r->is_done = !rc;
     b->tailing.has_read |= !rc;
     if (rc)
-        dsdn_fail(&r->state, DSDN_E_IO,
-                  "cannot recover the last writes that %.40s confirmed for bucket %s; try again when its nodes are back, or give "
-                  "those writes up with --accept-loss: %s",
-                  b->settings.writer.name, b->settings.name, why.message);
+        dsdn_fail(
+            &r->state, DSDN_E_IO,
+            "cannot recover the last writes that %.40s confirmed for bucket %s; try again when its nodes are back, or give "
+            "those writes up with --accept-loss: %s",
+            b->settings.writer.name, b->settings.name, why.message);
     else
         close_reader(b);
 }
@@ -146,7 +148,8 @@ static int begin(struct bucket *b, struct dsdn_error *error)
     if (!(r = b->tailing.recovery = calloc(1, sizeof *r))) return tails_fail_memory(error);
     r->tail = b->settings.tail;
     b->space->changed = true;
-    dsdn_fail(&r->state, DSDN_E_AGAIN, "reading the last writes to bucket %s from the nodes", b->settings.name);
+    dsdn_fail(&r->state, DSDN_E_AGAIN, "reading the last writes to bucket %s from the nodes",
+              b->settings.name);
     return DSDN_OK;
 }
 
@@ -173,9 +176,11 @@ int tails_check_recovered(struct bucket *b, struct dsdn_error *error)
     /* Until its commit, the bucket may show a repeated write in place of a later one that the head has. */
     if (b->tailing.adopted && !b->tailing.recovery) {
         if (b->wanted < s->serial) b->wanted = s->serial;
-        return dsdn_fail(error, DSDN_E_AGAIN, "committing the recovered writes to bucket %s", b->settings.name);
+        return dsdn_fail(error, DSDN_E_AGAIN, "committing the recovered writes to bucket %s",
+                         b->settings.name);
     }
-    if (is_ours_to_recover(b) && is_of_this_spool(b) && !b->tailing.adopted && !space_log(s).live) return DSDN_OK;
+    if (is_ours_to_recover(b) && is_of_this_spool(b) && !b->tailing.adopted && !space_log(s).live)
+        return DSDN_OK;
     int rc = is_ours_to_recover(b) ? begin(b, error) : DSDN_OK;
     if (rc || !b->tailing.recovery) return rc;
     rc = report(b->tailing.recovery, error);

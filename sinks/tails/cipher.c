@@ -19,7 +19,8 @@ void tail_cipher_wipe(struct tail_cipher *cipher)
     sodium_memzero(cipher, sizeof *cipher);
 }
 
-static void compute_check(const struct tail_cipher *cipher, uint64_t position, uint32_t len, uint8_t out[TAIL_MARK_BYTES])
+static void compute_check(const struct tail_cipher *cipher, uint64_t position, uint32_t len,
+                          uint8_t out[TAIL_MARK_BYTES])
 {
     uint8_t text[12];
     dsdn_store64(text, position);
@@ -36,7 +37,8 @@ void tail_encrypt(const struct tail_cipher *cipher, uint64_t position, uint8_t *
     dsdn_store32(record, len);
     memcpy(record + 4, check, CHECK_BYTES);
     dsdn_store64(nonce, position);
-    crypto_aead_chacha20poly1305_ietf_encrypt_detached(text, text + len, NULL, text, len, NULL, 0, NULL, nonce, cipher->records);
+    crypto_aead_chacha20poly1305_ietf_encrypt_detached(text, text + len, NULL, text, len, NULL, 0, NULL,
+                                                       nonce, cipher->records);
 }
 
 bool tail_decrypt(const struct tail_cipher *cipher, uint64_t position, uint8_t *record, uint32_t len)
@@ -44,10 +46,12 @@ bool tail_decrypt(const struct tail_cipher *cipher, uint64_t position, uint8_t *
     uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES] = {0};
     uint8_t *text = record + TAIL_RECORD_HEAD;
     dsdn_store64(nonce, position);
-    return crypto_aead_chacha20poly1305_ietf_decrypt_detached(text, NULL, text, len, text + len, NULL, 0, nonce, cipher->records) == 0;
+    return crypto_aead_chacha20poly1305_ietf_decrypt_detached(text, NULL, text, len, text + len, NULL, 0,
+                                                              nonce, cipher->records) == 0;
 }
 
-bool tail_record_len(const struct tail_cipher *cipher, uint64_t position, const uint8_t *record, uint32_t *len)
+bool tail_record_len(const struct tail_cipher *cipher, uint64_t position, const uint8_t *record,
+                     uint32_t *len)
 {
     uint8_t check[TAIL_MARK_BYTES];
     *len = dsdn_load32(record);

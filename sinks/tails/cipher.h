@@ -18,11 +18,13 @@ struct tail_cipher {
 void tail_cipher_init(struct tail_cipher *cipher, const uint8_t secret[32], const uint8_t id[TAIL_ID_BYTES]);
 void tail_cipher_wipe(struct tail_cipher *cipher);
 
-/* Both work in place: the `len` bytes of plain text are at record + TAIL_RECORD_HEAD.  False: it is damaged. */
+/* Both work in place: the `len` bytes of plain text are at record + TAIL_RECORD_HEAD.  False: it is damaged.
+ */
 void tail_encrypt(const struct tail_cipher *cipher, uint64_t position, uint8_t *record, uint32_t len);
 bool tail_decrypt(const struct tail_cipher *cipher, uint64_t position, uint8_t *record, uint32_t len);
 /* Reads the length from a record's head.  False: it is damaged. */
-bool tail_record_len(const struct tail_cipher *cipher, uint64_t position, const uint8_t *record, uint32_t *len);
+bool tail_record_len(const struct tail_cipher *cipher, uint64_t position, const uint8_t *record,
+                     uint32_t *len);
 
 struct tail_start tail_start_at(const struct tail_cipher *cipher, uint64_t position);
 bool tail_start_is_genuine(const struct tail_cipher *cipher, const struct tail_start *start);

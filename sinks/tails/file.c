@@ -80,7 +80,8 @@ static bool decode(const uint8_t in[TAIL_COPY_BYTES], struct tail_state *s)
     s->end = dsdn_load64(in + AT_END);
     s->fresh = dsdn_load64(in + AT_FRESH);
     s->fresh_crc = dsdn_load32(in + AT_FRESH_CRC);
-    if (memcmp(in, MAGIC, sizeof MAGIC) != 0 || s->start.position > s->fresh || s->fresh > s->end) return false;
+    if (memcmp(in, MAGIC, sizeof MAGIC) != 0 || s->start.position > s->fresh || s->fresh > s->end)
+        return false;
     if (s->end > TAIL_POSITION_MAX || block_cnt(s->start.position, s->end) > TAIL_BLOCKS_MAX) return false;
     const size_t len = blocks_of(s) * sizeof *s->blocks;
     memcpy(s->blocks, in + AT_BLOCKS, len);
@@ -89,7 +90,8 @@ static bool decode(const uint8_t in[TAIL_COPY_BYTES], struct tail_state *s)
     return dsdn_load32(in + AT_CRC) == dsdn_crc32c(0, in + AT_FLAGS, AT_BLOCKS - AT_FLAGS + len);
 }
 
-static int write_copy(struct tail_file *f, const struct tail_state *s, uint64_t copy, struct dsdn_error *error)
+static int write_copy(struct tail_file *f, const struct tail_state *s, uint64_t copy,
+                      struct dsdn_error *error)
 {
     uint8_t bytes[TAIL_COPY_BYTES];
     return dsdn_io_write_at(f->io, f->fd, bytes, encode(s, bytes), copy * TAIL_COPY_BYTES, f->path, error);
@@ -120,7 +122,8 @@ int tail_file_create(const struct dsdn_io *io, const char *path, struct dsdn_err
         return dsdn_io_sync_parent(io, path, error); /* an earlier attempt may have failed to */
     }
     if (rc != DSDN_E_NOT_FOUND) return rc;
-    for (size_t at = 0; at < sizeof header; at += TAIL_COPY_BYTES) encode(&(struct tail_state){}, header + at);
+    for (size_t at = 0; at < sizeof header; at += TAIL_COPY_BYTES)
+        encode(&(struct tail_state){}, header + at);
     return dsdn_io_write_file(io, path, header, sizeof header, error);
 }
 
@@ -248,7 +251,8 @@ int tail_file_commit(struct tail_file *f, bool *has_synced, struct dsdn_error *e
 {
     const struct tail_state *old = &f->durable;
     struct tail_state *s = &f->next;
-    *has_synced = s->end != old->end || s->start.position != old->start.position || s->is_fenced != old->is_fenced;
+    *has_synced =
+        s->end != old->end || s->start.position != old->start.position || s->is_fenced != old->is_fenced;
     if (!*has_synced) return DSDN_OK;
     s->commit++;
     int rc = make_durable(f, error);
@@ -257,7 +261,8 @@ int tail_file_commit(struct tail_file *f, bool *has_synced, struct dsdn_error *e
     return rc;
 }
 
-int tail_file_read(struct tail_file *f, uint64_t position, uint8_t *bytes, size_t len, struct dsdn_error *error)
+int tail_file_read(struct tail_file *f, uint64_t position, uint8_t *bytes, size_t len,
+                   struct dsdn_error *error)
 {
     assert(position >= f->durable.start.position && position + len <= f->durable.end);
     int rc = DSDN_OK;

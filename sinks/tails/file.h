@@ -53,11 +53,13 @@ void tail_file_close(struct tail_file *file);
 /* These change `next`.  A trim beyond the end moves the end too. */
 void tail_file_trim(struct tail_file *file, const struct tail_start *start);
 /* TOO_LARGE: the file would grow beyond size_max, and nothing was added. */
-int tail_file_append(struct tail_file *file, struct dsdn_view bytes, uint64_t size_max, struct dsdn_error *error);
+int tail_file_append(struct tail_file *file, struct dsdn_view bytes, uint64_t size_max,
+                     struct dsdn_error *error);
 /* tail_file_commit makes `next` durable, if it differs.  *has_synced says whether it did. */
 int tail_file_commit(struct tail_file *file, bool *has_synced, struct dsdn_error *error);
 
 /* The range lies within `durable`. */
-int tail_file_read(struct tail_file *file, uint64_t position, uint8_t *bytes, size_t len, struct dsdn_error *error);
+int tail_file_read(struct tail_file *file, uint64_t position, uint8_t *bytes, size_t len,
+                   struct dsdn_error *error);
 
 #endif

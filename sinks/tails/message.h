@@ -1,8 +1,8 @@
 /* message.h: what an owner and a node say about a tail, in the transfer protocol's TAIL frames
  * (docs/formats/tails.md).
  *
- * To a node a tail is a run of bytes, of which it keeps those from `start` to `end`.  Every answer gives both,
- * and every request can be repeated, so neither side needs to know what became of an earlier one. */
+ * To a node a tail is a run of bytes, of which it keeps those from `start` to `end`.  Every answer gives
+ * both, and every request can be repeated, so neither side needs to know what became of an earlier one. */
 #ifndef DSDN_SINKS_TAILS_MESSAGE_H
 #define DSDN_SINKS_TAILS_MESSAGE_H
 
@@ -11,7 +11,7 @@
 
 enum {
     TAIL_MARK_BYTES = 16,
-    TAIL_PART_MAX = DSDN_LEAF_BYTES,        /* bytes behind one request or answer */
+    TAIL_PART_MAX = DSDN_LEAF_BYTES, /* bytes behind one request or answer */
     TAIL_ORPHAN_MS = 3600000, /* an answer to CREATE lists the ids of tails that were idle for so long */
 };
 #define TAIL_POSITION_MAX (UINT64_C(1) << 62)
@@ -36,7 +36,8 @@ enum tail_result {
     TAIL_RESULTS,
 };
 
-/* Where a tail begins.  Only its owner can make the mark, so a node cannot hide records by claiming a trim. */
+/* Where a tail begins.  Only its owner can make the mark, so a node cannot hide records by claiming a trim.
+ */
 struct tail_start {
     uint64_t position;
     uint8_t mark[TAIL_MARK_BYTES];

@@ -10,7 +10,8 @@ void tail_explain(char *text, size_t cap, const uint8_t node[32], const char *wh
     (void)snprintf(text + len, cap - len, "%snode %s: %s", len ? "; " : "", name, why);
 }
 
-void tail_discard_at(const struct tail_network *network, const uint8_t node[32], const uint8_t id[TAIL_ID_BYTES])
+void tail_discard_at(const struct tail_network *network, const uint8_t node[32],
+                     const uint8_t id[TAIL_ID_BYTES])
 {
     struct tail_ask ask = {.action = TAIL_DISCARD};
     memcpy(ask.id, id, TAIL_ID_BYTES);

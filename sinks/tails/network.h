@@ -22,7 +22,7 @@ struct tail_candidates {
 struct tail_call {
     uint8_t node[32];
     struct tail_ask ask;
-    int code;               /* AGAIN while it is under way, which always ends; then 0 if there is an answer, or IO */
+    int code; /* AGAIN while it is under way, which always ends; then 0 if there is an answer, or IO */
     char why[TAIL_WHY_CAP]; /* after IO */
     struct tail_answer answer;
     struct dsdn_buffer bytes; /* behind the answer; the caller frees it */
@@ -49,6 +49,7 @@ static inline const char *tail_call_why(const struct tail_call *call)
 
 /* For a list of reasons: adds "node 8a88e3dd: why" to the text, as far as it fits. */
 void tail_explain(char *text, size_t cap, const uint8_t node[32], const char *why);
-void tail_discard_at(const struct tail_network *network, const uint8_t node[32], const uint8_t id[TAIL_ID_BYTES]);
+void tail_discard_at(const struct tail_network *network, const uint8_t node[32],
+                     const uint8_t id[TAIL_ID_BYTES]);
 
 #endif

@@ -1,10 +1,10 @@
 #include "sinks/tails/placing.h"
 
 enum {
-    WAIT_MS = 2000,       /* for a better choice than the nodes that have accepted */
-    PAUSE_MS = 250,       /* between rounds; doubled ... */
-    PAUSE_DOUBLINGS = 4,  /* ... so often */
-    PROBE_MS = 60000,     /* between searches for a third node */
+    WAIT_MS = 2000,      /* for a better choice than the nodes that have accepted */
+    PAUSE_MS = 250,      /* between rounds; doubled ... */
+    PAUSE_DOUBLINGS = 4, /* ... so often */
+    PROBE_MS = 60000,    /* between searches for a third node */
 };
 
 static bool same_operator(const struct tail_node *a, const struct tail_node *b)
@@ -14,7 +14,8 @@ static bool same_operator(const struct tail_node *a, const struct tail_node *b)
 
 bool tail_placing_is_quorum(const struct tail_placing *p, uint32_t first, uint32_t second)
 {
-    return first != second && !(p->needs_two_operators && same_operator(&p->chosen[first], &p->chosen[second]));
+    return first != second &&
+           !(p->needs_two_operators && same_operator(&p->chosen[first], &p->chosen[second]));
 }
 
 static bool is_chosen(const struct tail_placing *p, const uint8_t key[32])
@@ -72,7 +73,7 @@ static void take_answers(struct tail_placing *p)
         if (!call->code && call->answer.result == TAIL_DONE)
             take_acceptance(p, &p->candidates.nodes[i]);
         else
-            tail_explain(p->why, sizeof p->why, call->node, tail_call_why(call));
+            tail_explain(p->refusals, sizeof p->refusals, call->node, tail_call_why(call));
         dsdn_buffer_free(&call->bytes);
     }
 }
@@ -84,7 +85,7 @@ static void begin_round(struct tail_placing *p, uint64_t now_ms)
     if (!p->place.node_cnt) p->needs_two_operators = p->candidates.has_several_operators;
     p->in_round = true;
     p->begun_ms = now_ms;
-    p->why[0] = '\0';
+    p->refusals[0] = '\0';
     for (uint32_t i = 0; i < p->candidates.cnt; i++) {
         if (is_chosen(p, p->candidates.nodes[i].key)) continue;
         struct tail_call *call = &p->calls[i];
@@ -111,6 +112,7 @@ static void choose(struct tail_placing *p)
     bool has_quorum = false;
     for (uint32_t i = 1; i < p->chosen_cnt; i++) has_quorum |= tail_placing_is_quorum(p, 0, i);
     p->has_failed = !has_quorum;
+    memcpy(p->why, p->refusals, sizeof p->why);
     if (!has_quorum) return;
     memcpy(p->place.id, p->options->id, TAIL_ID_BYTES);
     p->place.node_cnt = (uint8_t)p->chosen_cnt;

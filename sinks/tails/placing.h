@@ -11,17 +11,18 @@
 /* Starts zeroed, but for `options`. */
 struct tail_placing {
     const struct tail_writer_options *options;
-    struct tail_place place; /* node_cnt is 0 until it is chosen */
+    struct tail_place place;             /* node_cnt is 0 until it is chosen */
     struct tail_node chosen[TAIL_NODES]; /* before that, the best that have accepted */
     uint32_t chosen_cnt;
     bool needs_two_operators;
     bool has_failed;    /* a round has ended without a place */
     bool found_another; /* the place has two nodes, and a third has accepted since */
-    char why[256];      /* the refusals of the last round */
+    char why[256];      /* the refusals of that round */
 
     struct tail_candidates candidates; /* of this round */
     struct tail_call calls[TAIL_CANDIDATES_MAX];
     bool is_asked[TAIL_CANDIDATES_MAX];
+    char refusals[256];
     bool in_round;
     uint32_t round_cnt;
     uint64_t begun_ms, again_ms;

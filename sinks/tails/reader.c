@@ -36,17 +36,18 @@ struct tail_reader {
     bool accepts_loss, has_begun, has_delivered, has_ended;
     uint64_t begun_ms, progress_ms, now_ms;
 
-    uint64_t position; /* of the next record ... */
-    uint64_t needed;   /* ... and its end, or that of its head until that has been read */
+    uint64_t position;     /* of the next record ... */
+    uint64_t needed;       /* ... and its end, or that of its head until that has been read */
     struct source *source; /* of the buffer and the calls; may be NULL */
     struct dsdn_buffer buffer;
-    size_t used;        /* the bytes of the buffer that lie before `position` */
-    uint64_t requested; /* the end of what the calls ask for */
+    size_t used;                        /* the bytes of the buffer that lie before `position` */
+    uint64_t requested;                 /* the end of what the calls ask for */
     struct tail_call calls[READ_AHEAD]; /* a ring */
     uint32_t first, call_cnt;
 };
 
-struct tail_reader *tail_reader_open(const struct tail_network *network, const uint8_t secret[32], const struct tail_place *place)
+struct tail_reader *tail_reader_open(const struct tail_network *network, const uint8_t secret[32],
+                                     const struct tail_place *place)
 {
     assert(place->node_cnt >= TAIL_QUORUM && place->node_cnt <= TAIL_NODES);
     struct tail_reader *r = calloc(1, sizeof *r);
@@ -64,7 +65,8 @@ static void end_call(struct tail_reader *r, struct tail_call *call)
     dsdn_buffer_free(&call->bytes);
 }
 
-static void begin_call(struct tail_reader *r, struct tail_call *call, const struct source *s, struct tail_ask ask)
+static void begin_call(struct tail_reader *r, struct tail_call *call, const struct source *s,
+                       struct tail_ask ask)
 {
     *call = (struct tail_call){.ask = ask};
     memcpy(call->node, r->place.nodes[s - r->sources], 32);
@@ -75,7 +77,8 @@ static void begin_call(struct tail_reader *r, struct tail_call *call, const stru
 /* The buffer never mixes two nodes, so damage is blamed on the right one. */
 static void switch_source(struct tail_reader *r, struct source *s)
 {
-    for (; r->call_cnt; r->call_cnt--, r->first = (r->first + 1) % READ_AHEAD) end_call(r, &r->calls[r->first]);
+    for (; r->call_cnt; r->call_cnt--, r->first = (r->first + 1) % READ_AHEAD)
+        end_call(r, &r->calls[r->first]);
     r->source = s;
     r->buffer.len = r->used = 0;
     r->requested = r->position;
@@ -154,7 +157,8 @@ static void move_to(struct tail_reader *r, uint64_t position)
 
 static bool has_next_record(const struct tail_reader *r, const struct source *s)
 {
-    return s->state == FENCED && s->start <= r->position && s->end >= r->needed && s->damaged_at != r->position + 1;
+    return s->state == FENCED && s->start <= r->position && s->end >= r->needed &&
+           s->damaged_at != r->position + 1;
 }
 
 /* Prefers a node that has not failed, and then the longest copy. */
@@ -249,7 +253,8 @@ static int explain(const struct tail_reader *r, int code, struct dsdn_error *err
         const char *usual = s->state == FENCED ? "it has responded" : "no response yet";
         tail_explain(text, sizeof text, r->place.nodes[i], s->has_failed ? s->why : usual);
     }
-    return dsdn_fail(error, code, "the newest writes need %u of these %u nodes: %s", r->place.node_cnt - 1U, r->place.node_cnt, text);
+    return dsdn_fail(error, code, "the newest writes need %u of these %u nodes: %s", r->place.node_cnt - 1U,
+                     r->place.node_cnt, text);
 }
 
 static int keep_waiting(const struct tail_reader *r, struct dsdn_error *error)
@@ -271,7 +276,8 @@ static int judge_end(const struct tail_reader *r, struct dsdn_error *error)
         lost += s->state == LOST;
         awaits_first_answer |= s->state == UNHEARD && !s->has_failed;
     }
-    if (awaits_first_answer && (lacking < quorum || r->now_ms - r->begun_ms < GRACE_MS)) return keep_waiting(r, error);
+    if (awaits_first_answer && (lacking < quorum || r->now_ms - r->begun_ms < GRACE_MS))
+        return keep_waiting(r, error);
     if (lacking >= quorum || r->accepts_loss) return DSDN_OK;
     return hopeful && lost < TAIL_QUORUM ? keep_waiting(r, error) : explain(r, DSDN_E_NOT_FOUND, error);
 }

@@ -73,7 +73,8 @@ static void set_size(struct tail_store *s, struct kept_tail *t, uint64_t size)
 }
 
 /* NULL: no memory. */
-static struct kept_tail *add_tail(struct tail_store *s, const uint8_t name[NAME_BYTES], uint64_t size, uint64_t now_ms)
+static struct kept_tail *add_tail(struct tail_store *s, const uint8_t name[NAME_BYTES], uint64_t size,
+                                  uint64_t now_ms)
 {
     const size_t at = position_of(s, name, NAME_BYTES);
     struct kept_tail *t = malloc(sizeof *t);
@@ -94,12 +95,15 @@ static int add_file(struct tail_store *s, const char *file, uint64_t now_ms, str
     char path[PATH_MAX];
     struct stat about;
     const size_t digits = 2 * sizeof name;
-    if (strspn(file, "0123456789abcdef") != digits || !dsdn_hex_decode(file, sizeof name, name)) return DSDN_OK;
+    if (strspn(file, "0123456789abcdef") != digits || !dsdn_hex_decode(file, sizeof name, name))
+        return DSDN_OK;
     (void)snprintf(path, sizeof path, "%s/%s", s->dir, file);
     if (strcmp(file + digits, ".tmp") == 0) (void)s->options.io->unlink(s->options.io->self, path);
     if (file[digits]) return DSDN_OK;
-    const uint64_t size = stat(path, &about) == 0 ? (uint64_t)about.st_size : 0; /* its first job reports why */
-    return add_tail(s, name, size, now_ms) ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for tails");
+    const uint64_t size =
+        stat(path, &about) == 0 ? (uint64_t)about.st_size : 0; /* its first job reports why */
+    return add_tail(s, name, size, now_ms) ? DSDN_OK
+                                           : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for tails");
 }
 
 static int list_files(struct tail_store *s, uint64_t now_ms, struct dsdn_error *error)
@@ -118,7 +122,8 @@ static int list_files(struct tail_store *s, uint64_t now_ms, struct dsdn_error *
     return rc;
 }
 
-int tail_store_open(const struct tail_store_options *options, uint64_t now_ms, struct tail_store **store, struct dsdn_error *error)
+int tail_store_open(const struct tail_store_options *options, uint64_t now_ms, struct tail_store **store,
+                    struct dsdn_error *error)
 {
     struct tail_store *s = *store = calloc(1, sizeof *s);
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for tails");
@@ -127,7 +132,8 @@ int tail_store_open(const struct tail_store_options *options, uint64_t now_ms, s
     if (!options->owner_bytes) s->options.owner_bytes = TAIL_OWNER_BYTES;
     s->limit = TAIL_NODE_BYTES;
     const bool fits = snprintf(s->dir, sizeof s->dir, "%s", options->dir) < (int)sizeof s->dir;
-    int rc = fits ? list_files(s, now_ms, error) : dsdn_fail(error, DSDN_E_USAGE, "the path for tails is too long");
+    int rc = fits ? list_files(s, now_ms, error)
+                  : dsdn_fail(error, DSDN_E_USAGE, "the path for tails is too long");
     if (!rc) return DSDN_OK;
     tail_store_close(s);
     *store = NULL;
@@ -198,8 +204,10 @@ static enum tail_result judge_creation(const struct tail_store *s, const struct 
     const struct owned owned = find_owned(s, r->owner);
     const uint64_t least = TAIL_HEADER_BYTES + TAIL_BLOCK_BYTES;
     if (!r->has_lease) return TAIL_NO_LEASE;
-    if (owned.cnt >= TAIL_OWNER_TAILS || room_below(s->options.owner_bytes, owned.bytes) < least) return TAIL_OWNER_FULL;
-    return s->cnt >= TAIL_NODE_TAILS || room_below(s->limit, s->counts.bytes) < least ? TAIL_NODE_FULL : TAIL_DONE;
+    if (owned.cnt >= TAIL_OWNER_TAILS || room_below(s->options.owner_bytes, owned.bytes) < least)
+        return TAIL_OWNER_FULL;
+    return s->cnt >= TAIL_NODE_TAILS || room_below(s->limit, s->counts.bytes) < least ? TAIL_NODE_FULL
+                                                                                      : TAIL_DONE;
 }
 
 void tail_store_take(struct tail_store *s, struct tail_request *r, uint64_t now_ms)
@@ -208,7 +216,8 @@ void tail_store_take(struct tail_store *s, struct tail_request *r, uint64_t now_
     memcpy(name, r->owner, 32);
     memcpy(name + 32, r->ask.id, TAIL_ID_BYTES);
     const size_t at = position_of(s, name, sizeof name);
-    struct kept_tail *t = at < s->cnt && memcmp(s->tails[at]->name, name, sizeof name) == 0 ? s->tails[at] : NULL;
+    struct kept_tail *t =
+        at < s->cnt && memcmp(s->tails[at]->name, name, sizeof name) == 0 ? s->tails[at] : NULL;
     enum tail_result refusal = TAIL_ABSENT;
     r->answer = (struct tail_answer){.result = TAIL_DONE};
     r->len = 0;
@@ -216,7 +225,8 @@ void tail_store_take(struct tail_store *s, struct tail_request *r, uint64_t now_
     if (r->ask.action == TAIL_CREATE) list_idle(s, r, now_ms);
     if (r->ask.action == TAIL_CREATE && !t) {
         refusal = judge_creation(s, r);
-        if (refusal == TAIL_DONE && !(t = add_tail(s, name, TAIL_HEADER_BYTES, now_ms))) refusal = TAIL_NODE_FULL;
+        if (refusal == TAIL_DONE && !(t = add_tail(s, name, TAIL_HEADER_BYTES, now_ms)))
+            refusal = TAIL_NODE_FULL;
         s->counts.refused += !t;
     }
     if (!t || t->is_gone) {
@@ -241,7 +251,8 @@ static uint64_t hand_over(struct kept_tail *t, struct tail_job *job)
 {
     struct tail_request *last = job->requests = t->first;
     uint64_t bytes = last->bytes.len;
-    for (; last->next && !goes_alone(last) && !goes_alone(last->next); last = last->next) bytes += last->next->bytes.len;
+    for (; last->next && !goes_alone(last) && !goes_alone(last->next); last = last->next)
+        bytes += last->next->bytes.len;
     t->first = last->next;
     last->next = NULL;
     return bytes;
@@ -310,7 +321,8 @@ void tail_job_done(struct tail_job *job, uint64_t now_ms)
     free(job);
 }
 
-void tail_store_tidy(struct tail_store *s, bool (*has_lease)(void *self, const uint8_t owner[32]), void *self, uint64_t now_ms)
+void tail_store_tidy(struct tail_store *s, bool (*has_lease)(void *self, const uint8_t owner[32]), void *self,
+                     uint64_t now_ms)
 {
     size_t kept = 0;
     for (size_t i = 0; i < s->cnt; i++) {

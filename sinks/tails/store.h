@@ -52,7 +52,8 @@ struct tail_request {
 };
 
 /* tail_store_open lists the files, and reads none. */
-int tail_store_open(const struct tail_store_options *options, uint64_t now_ms, struct tail_store **store, struct dsdn_error *error);
+int tail_store_open(const struct tail_store_options *options, uint64_t now_ms, struct tail_store **store,
+                    struct dsdn_error *error);
 /* No job is running.  Requests that wait end with DISK_FAILED.  Accepts NULL. */
 void tail_store_close(struct tail_store *store);
 /* Lowers TAIL_NODE_BYTES.  Tails then stop growing, but none is removed. */
@@ -67,10 +68,11 @@ void tail_job_done(struct tail_job *job, uint64_t now_ms);
 
 /* tail_store_tidy has the tails of owners without a lease removed.  Call it about once a minute, but only
  * while the state is the newest. */
-void tail_store_tidy(struct tail_store *store, bool (*has_lease)(void *self, const uint8_t owner[32]), void *self, uint64_t now_ms);
+void tail_store_tidy(struct tail_store *store, bool (*has_lease)(void *self, const uint8_t owner[32]),
+                     void *self, uint64_t now_ms);
 
 struct tail_store_counts {
-    uint64_t tails, bytes;                             /* now */
+    uint64_t tails, bytes;                            /* now */
     uint64_t appended_bytes, syncs, refused, damaged; /* since the start; refused: for a limit or a lease */
 };
 struct tail_store_counts tail_store_counts(const struct tail_store *store);

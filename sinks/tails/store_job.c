@@ -37,7 +37,8 @@ static void trim(struct tail_file *file, const struct tail_request *requests)
         if (r->ask.action == TAIL_APPEND && !file->next.is_fenced) tail_file_trim(file, &r->ask.start);
 }
 
-static int append(struct tail_job *job, struct tail_file *file, struct tail_request *r, struct dsdn_error *error)
+static int append(struct tail_job *job, struct tail_file *file, struct tail_request *r,
+                  struct dsdn_error *error)
 {
     const uint64_t end = file->next.end;
     if (file->next.is_fenced || r->ask.position > end) {
@@ -50,10 +51,12 @@ static int append(struct tail_job *job, struct tail_file *file, struct tail_requ
         r->answer.result = TAIL_NO_LEASE;
         return DSDN_OK;
     }
-    int rc = tail_file_append(file, (struct dsdn_view){r->bytes.bytes + known, r->bytes.len - known}, job->size_max, error);
+    int rc = tail_file_append(file, (struct dsdn_view){r->bytes.bytes + known, r->bytes.len - known},
+                              job->size_max, error);
     if (!rc) job->appended_bytes += r->bytes.len - known;
     if (rc == DSDN_E_TOO_LARGE) r->answer.result = job->when_full;
-    if (rc == DSDN_E_NO_SPACE) r->answer.result = TAIL_NODE_FULL; /* a trim or a fence must still get through */
+    if (rc == DSDN_E_NO_SPACE)
+        r->answer.result = TAIL_NODE_FULL; /* a trim or a fence must still get through */
     return r->answer.result == TAIL_DONE ? rc : DSDN_OK;
 }
 

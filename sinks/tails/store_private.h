@@ -12,7 +12,8 @@ struct tail_job {
     const struct dsdn_io *io;
     const char *dir;
     char path[PATH_MAX];
-    struct tail_request *requests; /* a list: one CREATE or DISCARD, or any number of others.  NULL: an expiry */
+    struct tail_request
+        *requests; /* a list: one CREATE or DISCARD, or any number of others.  NULL: an expiry */
     uint64_t size_max;
     enum tail_result when_full;
 

@@ -108,8 +108,8 @@ struct tail_reader *tail_reader_open(const struct tail_network *network, const u
 void tail_reader_close(struct tail_reader *reader);
 
 /* tail_read gives the next record, which is valid until the next call.  They are all that were safe and not
- * trimmed, in order, possibly with trimmed ones before them and unconfirmed ones behind.  Call it until it
- * returns something else than 0, and after AGAIN whenever the loop wakes and at every tick.
+ * trimmed, in order, possibly with some trimmed ones before them and unconfirmed ones behind.  Call it until
+ * it returns something else than 0, and after AGAIN whenever the loop wakes and at every tick.
  *
  *     0           *record is the next one; its `bytes` are NULL at the end
  *     AGAIN       it waits for nodes
@@ -117,8 +117,10 @@ void tail_reader_close(struct tail_reader *reader);
  *     NOT_FOUND   too many nodes have lost the tail, so confirmed records may be gone; final
  *
  * The error says what each node has answered. */
-int tail_read(struct tail_reader *reader, uint64_t now_ms, struct dsdn_view *record, struct dsdn_error *error);
-/* For an owner who accepts a loss: from now on the reader is content with the nodes that answer, even none. */
+int tail_read(struct tail_reader *reader, uint64_t now_ms, struct dsdn_view *record,
+              struct dsdn_error *error);
+/* For an owner who accepts a loss: from now on the reader is content with the nodes that answer, even none.
+ */
 void tail_reader_accept_loss(struct tail_reader *reader);
 
 /* tail_discard asks the nodes once to delete a tail, and does not wait for them. */

@@ -12,9 +12,9 @@
 #include <sys/param.h>
 
 enum {
-    WINDOW = 16,      /* requests under way to one node ... */
-    SHORT_WINDOW = 2, /* ... or so many, unless the next one would be full */
-    IDLE_MS = 5000,   /* an empty request then keeps the connection, and reveals a fence or a loss */
+    WINDOW = 16,          /* requests under way to one node ... */
+    SHORT_WINDOW = 2,     /* ... of which so many may be less than full */
+    IDLE_MS = 5000,       /* an empty request then keeps the connection, and reveals a fence or a loss */
     IDLE_MAX_MS = 100000, /* such requests get rarer, since a program may have thousands of idle tails */
     LATE_MS = 2000,
     PAUSE_MS = 50,
@@ -26,6 +26,7 @@ enum {
 struct member {
     struct tail_call calls[WINDOW]; /* a ring */
     uint64_t floors[WINDOW];        /* `acknowledged` when each began */
+    bool is_short[WINDOW];
     uint32_t first, call_cnt;
     uint64_t acknowledged, sent;
     uint64_t told_start;
@@ -98,7 +99,8 @@ static void shorten_backlog(struct tail_writer *w)
 
     const size_t len = (size_t)(w->end - w->kept);
     assert(len <= w->backlog.len);
-    if (len == w->backlog.len || w->backlog.len - len < len / 2) return; /* so moving takes linear time in all */
+    if (len == w->backlog.len || w->backlog.len - len < len / 2)
+        return; /* so moving takes linear time in all */
     memmove(w->backlog.bytes, w->backlog.bytes + w->backlog.len - len, len);
     w->backlog.len = len;
     if (!len && w->backlog.cap > IDLE_BACKLOG_CAP) dsdn_buffer_free(&w->backlog);
@@ -109,7 +111,8 @@ bool tail_append(struct tail_writer *w, struct dsdn_view head, struct dsdn_view 
     const size_t len = head.len + body.len;
     assert(len <= TAIL_RECORD_MAX);
     shorten_backlog(w);
-    if (!ARRAY_RESERVE(w->backlog.bytes, w->backlog.cap, w->backlog.len + len + TAIL_RECORD_OVERHEAD)) return false;
+    if (!ARRAY_RESERVE(w->backlog.bytes, w->backlog.cap, w->backlog.len + len + TAIL_RECORD_OVERHEAD))
+        return false;
     uint8_t *record = w->backlog.bytes + w->backlog.len;
     if (head.len) memcpy(record + TAIL_RECORD_HEAD, head.bytes, head.len);
     if (body.len) memcpy(record + TAIL_RECORD_HEAD + head.len, body.bytes, body.len);
@@ -186,11 +189,18 @@ static void take_answers(struct tail_writer *w, struct member *m)
     }
 }
 
+static uint32_t count_short_calls(const struct member *m)
+{
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < m->call_cnt; i++) cnt += m->is_short[(m->first + i) % WINDOW];
+    return cnt;
+}
+
 static bool is_due(const struct tail_writer *w, const struct member *m, size_t len)
 {
     if (m->is_lost || w->now_ms < m->again_ms) return false;
     if (m->pause_ms) return !m->call_cnt;
-    if (len) return m->call_cnt < (len == TAIL_PART_MAX ? WINDOW : SHORT_WINDOW);
+    if (len) return m->call_cnt < WINDOW && (len == TAIL_PART_MAX || count_short_calls(m) < SHORT_WINDOW);
     const uint64_t idle_ms = MIN(IDLE_MS + ((w->now_ms - w->appended_ms) / 2), (uint64_t)IDLE_MAX_MS);
     return !m->call_cnt && (m->told_start < w->start.position || w->now_ms - m->heard_ms >= idle_ms);
 }
@@ -199,7 +209,8 @@ static void send_requests(struct tail_writer *w, struct member *m, const uint8_t
 {
     for (;;) {
         const uint64_t position = next_position(w, m);
-        struct dsdn_view bytes = {.len = is_behind(w, m) ? 0 : (size_t)MIN(w->end - position, (uint64_t)TAIL_PART_MAX)};
+        struct dsdn_view bytes = {
+            .len = is_behind(w, m) ? 0 : (size_t)MIN(w->end - position, (uint64_t)TAIL_PART_MAX)};
         if (!is_due(w, m, bytes.len)) return;
         if (bytes.len) bytes.bytes = w->backlog.bytes + w->backlog.len - (w->end - position);
         if (!m->call_cnt) m->heard_ms = w->now_ms;
@@ -209,6 +220,7 @@ static void send_requests(struct tail_writer *w, struct member *m, const uint8_t
         memcpy(call->node, node, 32);
         memcpy(call->ask.id, w->options.id, TAIL_ID_BYTES);
         m->floors[at] = m->acknowledged;
+        m->is_short[at] = bytes.len < TAIL_PART_MAX;
         m->sent = position + bytes.len;
         m->told_start = w->start.position;
         w->options.network->begin(w->options.network->self, call, bytes);
@@ -265,7 +277,8 @@ static void describe_nodes(const struct tail_writer *w, struct tail_status *stat
         const char *why = find_trouble(w, m);
         if (why) tail_explain(text, sizeof text, place->nodes[i], why);
         if (!why) status->working_nodes++;
-        status->wants_replacement |= m->is_lost || (m->pause_ms && !m->is_over_limit && w->now_ms - m->failed_ms >= REPLACE_MS);
+        status->wants_replacement |=
+            m->is_lost || (m->pause_ms && !m->is_over_limit && w->now_ms - m->failed_ms >= REPLACE_MS);
         for (uint32_t j = 0; !why && j < i; j++)
             has_quorum |= !find_trouble(w, &w->members[j]) && tail_placing_is_quorum(&w->placing, i, j);
     }

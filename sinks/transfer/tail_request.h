@@ -17,6 +17,7 @@ struct dsdn_tail_request {
 
 /* DONE with code 0 has the answer in `head`, and what came behind it in `bytes`.  With another code the
  * message is only the reason. */
-int dsdn_client_tail(struct dsdn_client *client, const struct dsdn_tail_request *request, dsdn_transfer_id *id, struct dsdn_error *error);
+int dsdn_client_tail(struct dsdn_client *client, const struct dsdn_tail_request *request,
+                     dsdn_transfer_id *id, struct dsdn_error *error);
 
 #endif

@@ -163,7 +163,8 @@ static void a_fenced_gateway_confirms_nothing(void **state)
     b->writer->held_back = true; /* so that the log goes on naming the first */
     RIG_OK(try_take_over(b));
     const uint64_t late = rig_put(a->bucket, "key", "late");
-    for (enum bucket_level level = BUCKET_NODES; level <= BUCKET_SEALED; level++) expect_fenced(a, late, level);
+    for (enum bucket_level level = BUCKET_NODES; level <= BUCKET_SEALED; level++)
+        expect_fenced(a, late, level);
     expect_fenced(a, late, BUCKET_SPOOL);
     a->writer->held_back = true;
     b->writer->held_back = false;

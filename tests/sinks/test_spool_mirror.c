@@ -30,13 +30,15 @@ static int append_sealed(void *journal, const uint8_t *record, size_t len, struc
     uint8_t key[32], *sealed = malloc(24 + len + 16);
     crypto_generichash(key, sizeof key, (const uint8_t *)purpose, strlen(purpose), rig.key.secret, 32);
     randombytes_buf(sealed, 24);
-    crypto_aead_xchacha20poly1305_ietf_encrypt(sealed + 24, NULL, record, len, rig.sides[0].options.genesis, 32, NULL, sealed, key);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(sealed + 24, NULL, record, len, rig.sides[0].options.genesis,
+                                               32, NULL, sealed, key);
     int rc = dsdn_journal_append(journal, &(struct dsdn_view){sealed, 24 + len + 16}, 1, error);
     free(sealed);
     return rc;
 }
 
-static void store_pack(struct dsdn_journal *journal, const struct path *from, const struct path *to, const char *name)
+static void store_pack(struct dsdn_journal *journal, const struct path *from, const struct path *to,
+                       const char *name)
 {
     uint8_t record[9 + 256] = {0x80};
     size_t len;
@@ -52,8 +54,11 @@ static void store_pack(struct dsdn_journal *journal, const struct path *from, co
 static struct dsdn_journal *open_journal(void)
 {
     const struct path path = sub(&place, "journal");
-    const struct dsdn_journal_options options = {
-        .io = &dsdn_io_system, .path = path.text, .kind = DSDN_JOURNAL_MIRROR, .genesis = rig.sides[0].options.genesis, .payload_max = TRANSACTION_MAX};
+    const struct dsdn_journal_options options = {.io = &dsdn_io_system,
+                                                 .path = path.text,
+                                                 .kind = DSDN_JOURNAL_MIRROR,
+                                                 .genesis = rig.sides[0].options.genesis,
+                                                 .payload_max = TRANSACTION_MAX};
     struct dsdn_journal *journal = NULL;
     uint64_t cut;
     bool created;
@@ -65,7 +70,8 @@ static struct dsdn_journal *open_journal(void)
 /* It stays locked until the journal is closed. */
 static struct dsdn_journal *store_mirror(struct side *s)
 {
-    const struct path spool = sub(&s->dir, "spool"), packs = sub(&place, "packs"), own = sub(&s->dir, "journal");
+    const struct path spool = sub(&s->dir, "spool"), packs = sub(&place, "packs"),
+                      own = sub(&s->dir, "journal");
     uint64_t left;
     RIG_OK(space_reached(s->space, NULL, space_serial(s->space), BUCKET_SPOOL, &rig.error));
     struct dsdn_journal *journal = open_journal();
@@ -75,7 +81,8 @@ static struct dsdn_journal *store_mirror(struct side *s)
         if (*e->d_name != '.') store_pack(journal, &spool, &packs, e->d_name);
     closedir(listing);
     const struct dsdn_journal_options options = {
-        &dsdn_io_system, own.text, DSDN_JOURNAL_BUCKETS, s->options.genesis, TRANSACTION_MAX, append_sealed, journal};
+        &dsdn_io_system, own.text, DSDN_JOURNAL_BUCKETS, s->options.genesis, TRANSACTION_MAX,
+        append_sealed,   journal};
     RIG_OK(dsdn_journal_read(&options, &left, &rig.error));
     RIG_OK(dsdn_journal_sync(journal, &rig.error));
     return journal;

@@ -38,7 +38,8 @@ static void restart_with(const struct dsdn_io *io, uint64_t owner_bytes)
     unsynced = dsdn_io_system;
     unsynced.fsync = skip_sync;
     unsynced.sync_dir = skip_sync_dir;
-    const struct tail_store_options options = {.dir = dir.text, .io = io ? io : &unsynced, .owner_bytes = owner_bytes, .failed = count_failure};
+    const struct tail_store_options options = {
+        .dir = dir.text, .io = io ? io : &unsynced, .owner_bytes = owner_bytes, .failed = count_failure};
     tail_store_close(store);
     must(tail_store_open(&options, now_ms, &store, test_error()));
 }
@@ -73,7 +74,8 @@ static void work(void)
 
 static struct tail_request request(uint8_t owner, uint8_t id, enum tail_action action)
 {
-    return (struct tail_request){.owner = {owner}, .has_lease = has_lease, .ask = {action, {id}}, .room = room, .done = count_answer};
+    return (struct tail_request){
+        .owner = {owner}, .has_lease = has_lease, .ask = {action, {id}}, .room = room, .done = count_answer};
 }
 
 static struct tail_request appending(uint8_t id, uint64_t start, uint64_t position, size_t len)
@@ -103,10 +105,12 @@ static enum tail_result ask(uint8_t owner, uint8_t id, enum tail_action action)
 static struct tail_answer check_bytes(void)
 {
     const struct tail_answer range = serve(appending(1, 0, 0, 0)).answer;
-    for (struct tail_request r = request(1, 1, TAIL_READ); MAX(r.ask.position, range.start.position) < range.end; r.ask.position += r.len) {
+    for (struct tail_request r = request(1, 1, TAIL_READ);
+         MAX(r.ask.position, range.start.position) < range.end; r.ask.position += r.len) {
         r.ask.position = MAX(r.ask.position, range.start.position);
         r = serve(r);
-        assert_true(r.answer.result == TAIL_DONE && r.len && memcmp(room, stream + r.ask.position, r.len) == 0);
+        assert_true(r.answer.result == TAIL_DONE && r.len &&
+                    memcmp(room, stream + r.ask.position, r.len) == 0);
     }
     return range;
 }
@@ -122,17 +126,19 @@ static struct path first_file(void)
 
 static void only_creation_makes_a_tail(void **)
 {
-    for (enum tail_action action = TAIL_APPEND; action <= TAIL_DISCARD; action++) assert_int_equal(ask(1, 1, action), TAIL_ABSENT);
+    for (enum tail_action action = TAIL_APPEND; action <= TAIL_DISCARD; action++)
+        assert_int_equal(ask(1, 1, action), TAIL_ABSENT);
     assert_int_equal(scratch_count(scratch.text), 0);
     assert_true(ask(1, 1, TAIL_CREATE) == TAIL_DONE && ask(1, 1, TAIL_FENCE) == TAIL_DONE);
     assert_int_equal(ask(1, 1, TAIL_CREATE), TAIL_WAS_FENCED);
     assert_true(ask(1, 1, TAIL_DISCARD) == TAIL_DONE && ask(1, 1, TAIL_CREATE) == TAIL_ABSENT);
-    assert_true(!scratch_count(dir.text) && !tail_store_counts(store).bytes && !tail_store_counts(store).tails);
+    assert_true(!scratch_count(dir.text) && !tail_store_counts(store).bytes &&
+                !tail_store_counts(store).tails);
 }
 
 static void requests_that_wait_share_a_sync_and_keep_their_order(void **)
 {
-    struct tail_request all[] = {appending(1, 0, 0, 100),   appending(1, 10, 50, 100), appending(1, 0, 200, 10),
+    struct tail_request all[] = {appending(1, 0, 0, 100), appending(1, 10, 50, 100), appending(1, 0, 200, 10),
                                  request(1, 1, TAIL_FENCE), appending(1, 150, 150, 10)};
     const enum tail_result results[] = {TAIL_DONE, TAIL_DONE, TAIL_GAP, TAIL_DONE, TAIL_WAS_FENCED};
     assert_int_equal(ask(1, 1, TAIL_CREATE), TAIL_DONE);
@@ -141,11 +147,13 @@ static void requests_that_wait_share_a_sync_and_keep_their_order(void **)
     assert_int_equal(answer_cnt, 0);
     work();
     for (size_t i = 0; i < 5; i++)
-        assert_true(all[i].answer.result == results[i] && all[i].answer.start.position == 10 && all[i].answer.end == 150);
+        assert_true(all[i].answer.result == results[i] && all[i].answer.start.position == 10 &&
+                    all[i].answer.end == 150);
     assert_true(tail_store_counts(store).syncs == 1 && tail_store_counts(store).appended_bytes == 140);
     restart_with(NULL, 0);
     const struct tail_answer refused = serve(appending(1, 150, 150, 10)).answer;
-    assert_true(refused.result == TAIL_WAS_FENCED && refused.start.position == 10 && check_bytes().end == 150);
+    assert_true(refused.result == TAIL_WAS_FENCED && refused.start.position == 10 &&
+                check_bytes().end == 150);
 }
 
 static void a_trimmed_tail_uses_its_room_again(void **)
@@ -187,7 +195,8 @@ static void owners_and_the_node_have_limits_also_after_a_restart(void **)
     assert_true(fill(1) == TAIL_NODE_FULL && ask(2, 1, TAIL_CREATE) == TAIL_NODE_FULL);
     assert_in_range(tail_store_counts(store).bytes, (limit / 2) - 100000, limit / 2);
     restart_with(NULL, limit);
-    assert_true(fill(2) == TAIL_OWNER_FULL && fill(1) == TAIL_OWNER_FULL && ask(1, 3, TAIL_CREATE) == TAIL_OWNER_FULL);
+    assert_true(fill(2) == TAIL_OWNER_FULL && fill(1) == TAIL_OWNER_FULL &&
+                ask(1, 3, TAIL_CREATE) == TAIL_OWNER_FULL);
     assert_in_range(tail_store_counts(store).bytes, limit - 100000, limit);
     assert_int_equal(ask(1, 1, TAIL_FENCE), TAIL_DONE);
 
@@ -216,7 +225,8 @@ static void a_tail_lasts_as_long_as_its_lease(void **)
     tidy_after(UINT64_C(1000) * 86400000);
     has_lease = false;
     tidy_after(TAIL_UNLEASED_MS);
-    assert_true(ask(1, 2, TAIL_CREATE) == TAIL_NO_LEASE && serve(appending(1, 0, 100, 1)).answer.result == TAIL_NO_LEASE);
+    assert_true(ask(1, 2, TAIL_CREATE) == TAIL_NO_LEASE &&
+                serve(appending(1, 0, 100, 1)).answer.result == TAIL_NO_LEASE);
     has_lease = true;
     tidy_after(TAIL_UNLEASED_MS);
     has_lease = false;
@@ -224,7 +234,8 @@ static void a_tail_lasts_as_long_as_its_lease(void **)
     tidy_after(TAIL_UNLEASED_MS - 1);
     assert_true(ask(1, 1, TAIL_FENCE) == TAIL_DONE && check_bytes().end == 100);
     tidy_after(1);
-    assert_true(ask(1, 1, TAIL_FENCE) == TAIL_ABSENT && ask(2, 1, TAIL_FENCE) == TAIL_DONE && scratch_count(dir.text) == 1);
+    assert_true(ask(1, 1, TAIL_FENCE) == TAIL_ABSENT && ask(2, 1, TAIL_FENCE) == TAIL_DONE &&
+                scratch_count(dir.text) == 1);
 }
 
 static struct tail_answer answer_with(const uint8_t *file, size_t len)
@@ -238,7 +249,8 @@ static void damage_never_lifts_a_fence_or_shortens_a_tail(void **)
 {
     size_t len;
     assert_int_equal(ask(1, 1, TAIL_CREATE), TAIL_DONE);
-    assert_true(serve(appending(1, 0, 0, 100)).answer.result == TAIL_DONE && ask(1, 1, TAIL_FENCE) == TAIL_DONE);
+    assert_true(serve(appending(1, 0, 0, 100)).answer.result == TAIL_DONE &&
+                ask(1, 1, TAIL_FENCE) == TAIL_DONE);
     uint8_t *file = slurp(first_file().text, &len);
     for (size_t at = 0; at < len; at += at % TAIL_COPY_BYTES < 80 ? 1 : TAIL_COPY_BYTES - 80) {
         file[at] ^= 1;
@@ -246,7 +258,8 @@ static void damage_never_lifts_a_fence_or_shortens_a_tail(void **)
         assert_true(answer.result == TAIL_WAS_FENCED && answer.end == 100);
         file[at] ^= 1;
     }
-    assert_true(answer_with(file, len - 1).result == TAIL_ABSENT && answer_with(file, 0).result == TAIL_ABSENT);
+    assert_true(answer_with(file, len - 1).result == TAIL_ABSENT &&
+                answer_with(file, 0).result == TAIL_ABSENT);
     memset(file, 0, len);
     assert_true(answer_with(file, len).result == TAIL_ABSENT && tail_store_counts(store).damaged == 1);
     assert_true(failure_cnt == 3 && !scratch_count(dir.text));
@@ -270,7 +283,8 @@ static void note(struct promised *p, struct tail_request r)
     p->end = answer.end;
 }
 
-/* Each request is sent twice, as after a failure.  The bytes cross into a second block and use the first again. */
+/* Each request is sent twice, as after a failure.  The bytes cross into a second block and use the first
+ * again. */
 static struct promised play(void)
 {
     enum { BLOCK = TAIL_BLOCK_BYTES };
@@ -306,7 +320,8 @@ static bool survives(uint64_t call, enum fault_kind kind, int code, enum fault_l
     fault_free(f);
     if (p.exists) {
         const struct tail_answer range = check_bytes();
-        assert_true(range.result != TAIL_ABSENT && range.end >= p.end && range.start.position <= 2 * TAIL_BLOCK_BYTES);
+        assert_true(range.result != TAIL_ABSENT && range.end >= p.end &&
+                    range.start.position <= 2 * TAIL_BLOCK_BYTES);
         assert_true(!p.is_fenced || (range.result == TAIL_WAS_FENCED && range.end == p.end));
     }
     (void)unlink(first_file().text);
@@ -321,7 +336,8 @@ static void what_was_answered_survives_any_fault_and_a_power_loss(void **)
     for (; survives(call, FAULT_CRASH, 0, REORDERED, &seed); call++) {
         (void)survives(call, FAULT_CRASH, 0, call % 2 ? TORN : LOSE_ALL, &seed);
         (void)survives(call, FAULT_ERRNO, EIO, LOSE_ALL, &seed);
-        (void)survives(call, call % 2 ? FAULT_ERRNO : FAULT_ERRNO_ALWAYS, ENOSPC, (enum fault_loss)(call % FAULT_LOSSES), &seed);
+        (void)survives(call, call % 2 ? FAULT_ERRNO : FAULT_ERRNO_ALWAYS, ENOSPC,
+                       (enum fault_loss)(call % FAULT_LOSSES), &seed);
     }
     assert_true(call > 50);
 }

@@ -68,7 +68,8 @@ static uint64_t append(uint32_t len)
     const uint32_t number = record_cnt++;
     assert_true(number < RECORDS_MAX);
     lens[number] = len;
-    assert_true(tail_append(writer, (struct dsdn_view){(const uint8_t *)&number, 4}, (struct dsdn_view){body + (number % 4), len}, &ends[number]));
+    assert_true(tail_append(writer, (struct dsdn_view){(const uint8_t *)&number, 4},
+                            (struct dsdn_view){body + (number % 4), len}, &ends[number]));
     return ends[number];
 }
 
@@ -90,7 +91,7 @@ static bool read_on(struct tail_reader *reader, struct found *found)
     struct dsdn_view record;
     while (!(found->code = tail_read(reader, net->now_ms, &record, &error)) && record.bytes) {
         const uint32_t number = dsdn_load32(record.bytes);
-        if (!found->end) found->first = found->end = number;
+        if (number > found->end) found->first = found->end = number; /* those before must be trimmed */
         assert_int_equal(number, found->end++);
         assert_int_equal(record.len, 4 + lens[number]);
         assert_true(memcmp(record.bytes + 4, body + (number % 4), lens[number]) == 0);
@@ -166,15 +167,18 @@ static void one_node_confirms_nothing_and_a_third_catches_up(void **)
     const uint64_t last = append(1000);
     turns(30);
     assert_true(!tail_synced(writer) && status().health == TAIL_STALLED && status().working_nodes == 1);
-    assert_string_equal(status().trouble.message, "node 02000000: connection refused; node 03000000: it does not respond");
+    assert_string_equal(status().trouble.message,
+                        "node 02000000: connection refused; node 03000000: it does not respond");
     net->nodes[2].is_silent = false;
     turns(1);
-    assert_true(tail_synced(writer) == last && status().health == TAIL_DEGRADED && !status().wants_replacement);
+    assert_true(tail_synced(writer) == last && status().health == TAIL_DEGRADED &&
+                !status().wants_replacement);
     turns(MINUTE_TURNS);
     assert_true(status().wants_replacement);
     net->nodes[1].is_down = false;
     turns(30);
-    assert_true(status().health == TAIL_WHOLE && !status().wants_replacement && counts(1).appended_bytes == last);
+    assert_true(status().health == TAIL_WHOLE && !status().wants_replacement &&
+                counts(1).appended_bytes == last);
 }
 
 static void records_that_wait_together_share_a_sync(void **)
@@ -199,10 +203,12 @@ static void a_node_that_is_beyond_the_backlog_rejoins_after_a_trim(void **)
     const uint64_t settled = ends[record_cnt - 1];
     const uint64_t last = append(10);
     turns(3);
-    assert_true(!tail_synced(writer) && status().health == TAIL_STALLED && strstr(status().trouble.message, "too far behind"));
+    assert_true(!tail_synced(writer) && status().health == TAIL_STALLED &&
+                strstr(status().trouble.message, "too far behind"));
     tail_trim(writer, settled);
     turns(2);
-    assert_true(tail_synced(writer) == last && status().health == TAIL_WHOLE && status().kept_bytes == last - settled);
+    assert_true(tail_synced(writer) == last && status().health == TAIL_WHOLE &&
+                status().kept_bytes == last - settled);
     expect_records(record_cnt - 1, record_cnt);
 }
 
@@ -214,7 +220,8 @@ static void a_full_tail_goes_on_after_a_trim(void **)
     open_writer();
     for (int i = 0; i < 4; i++) append(TAIL_BLOCK_BYTES - 4 - TAIL_RECORD_OVERHEAD);
     turns(MINUTE_TURNS);
-    assert_true(tail_synced(writer) == ends[2] && status().health == TAIL_STALLED && !status().wants_replacement);
+    assert_true(tail_synced(writer) == ends[2] && status().health == TAIL_STALLED &&
+                !status().wants_replacement);
     assert_int_equal(counts(0).bytes, net->owner_bytes);
     tail_trim(writer, ends[0]);
     turns(50);
@@ -230,7 +237,8 @@ static void nodes_are_of_different_operators_and_the_others_keep_nothing(void **
     net->nodes[1].about.operator[0] = net->nodes[2].about.operator[0] = 1;
     net->nodes[3].is_silent = true;
     open_writer();
-    assert_true(place.node_cnt == 3 && place.nodes[0][0] == 1 && place.nodes[1][0] == 5 && place.nodes[2][0] == 6);
+    assert_true(place.node_cnt == 3 && place.nodes[0][0] == 1 && place.nodes[1][0] == 5 &&
+                place.nodes[2][0] == 6);
     assert_true(!counts(1).tails && !counts(2).tails);
     net->nodes[3].is_silent = false;
     turns(2);
@@ -248,7 +256,8 @@ static void two_nodes_of_one_operator_confirm_only_if_there_is_no_other(void **)
     assert_true(!tail_synced(writer) && status().health == TAIL_STALLED);
     open_writer();
     assert_true(!tail_writer_place(writer) && status().health == TAIL_STALLED);
-    assert_non_null(strstr(status().trouble.message, "of different operators: node 03000000: connection refused"));
+    assert_non_null(
+        strstr(status().trouble.message, "of different operators: node 03000000: connection refused"));
 
     net->nodes[2].about.operator[0] = 1;
     const uint64_t last = append(10);
@@ -336,8 +345,9 @@ static void a_node_that_lost_its_disk_counts_for_neither_side(void **)
     net->nodes[1].is_down = true;
     fake_tails_restart(net, 0, true);
     assert_int_equal(take_over_with(false).code, DSDN_E_IO);
-    assert_string_equal(error.message, "the newest writes need 2 of these 3 nodes: node 01000000: it does not have the tail; "
-                                       "node 02000000: connection refused; node 03000000: it has responded");
+    assert_string_equal(
+        error.message, "the newest writes need 2 of these 3 nodes: node 01000000: it does not have the tail; "
+                       "node 02000000: connection refused; node 03000000: it has responded");
     net->nodes[1].is_down = false;
     ((struct fake_tail_owner *)network)->cut_off = 1 << 2;
     append(10);
@@ -382,7 +392,8 @@ static void copies_that_are_damaged_in_different_places_give_the_whole(void **)
     damage(1, ends[0] + 2);
     damage(2, ends[0] + 2);
     const struct found found = take_over_with(false);
-    assert_true(found.code == DSDN_E_NOT_FOUND && found.end == 1 && strstr(error.message, "its copy is damaged"));
+    assert_true(found.code == DSDN_E_NOT_FOUND && found.end == 1 &&
+                strstr(error.message, "its copy is damaged"));
 }
 
 static void a_node_cannot_hide_records_behind_a_trim(void **)
@@ -409,10 +420,12 @@ static void another_key_reaches_nothing_of_a_tail(void **)
     tail_discard(stranger, &place);
     const uint64_t last = append(10);
     turns(2);
-    assert_true(found.code == DSDN_E_NOT_FOUND && tail_synced(writer) == last && status().health == TAIL_WHOLE);
+    assert_true(found.code == DSDN_E_NOT_FOUND && tail_synced(writer) == last &&
+                status().health == TAIL_WHOLE);
 }
 
-/* One step of a writer under load, on a network that reorders and loses messages.  Returns what is trimmed. */
+/* One step of a writer under load, on a network that reorders and loses messages.  Returns what is trimmed.
+ */
 static uint64_t stir(uint64_t *seed, uint64_t trimmed)
 {
     const uint64_t choice = test_random(seed) % 100;
@@ -424,7 +437,8 @@ static uint64_t stir(uint64_t *seed, uint64_t trimmed)
         trimmed = MAX(trimmed, settled);
     }
     if (choice == 13) fake_tails_restart(net, node, false);
-    if (choice == 14 || choice == 15) ((struct fake_tail_owner *)network)->cut_off = choice == 14 ? 1 << node : 0;
+    if (choice == 14 || choice == 15)
+        ((struct fake_tail_owner *)network)->cut_off = choice == 14 ? 1 << node : 0;
     for (int i = 0; i < 3; i++) fake_tails_step(net, seed);
     tail_writer_step(writer, net->now_ms += 10);
     return trimmed;

@@ -63,7 +63,8 @@ struct fake_tails {
 
 /* ---- struct tail_network ---- */
 
-static inline void fake_tails_candidates(void *self, [[maybe_unused]] uint64_t seed, struct tail_candidates *c)
+static inline void fake_tails_candidates(void *self, [[maybe_unused]] uint64_t seed,
+                                         struct tail_candidates *c)
 {
     const struct fake_tails *t = ((struct fake_tail_owner *)self)->tails;
     *c = (struct tail_candidates){.cnt = t->node_cnt};
@@ -75,18 +76,22 @@ static inline void fake_tails_candidates(void *self, [[maybe_unused]] uint64_t s
 
 static inline void fake_tails_done(struct tail_request *request)
 {
-    ((struct fake_tail_message *)((char *)request - offsetof(struct fake_tail_message, request)))->stage = FAKE_TAIL_ANSWERED;
+    ((struct fake_tail_message *)((char *)request - offsetof(struct fake_tail_message, request)))->stage =
+        FAKE_TAIL_ANSWERED;
 }
 
-static inline struct fake_tail_message *fake_tails_send(struct fake_tail_owner *from, const uint8_t node[32], const struct tail_ask *ask, struct dsdn_view bytes)
+static inline struct fake_tail_message *fake_tails_send(struct fake_tail_owner *from, const uint8_t node[32],
+                                                        const struct tail_ask *ask, struct dsdn_view bytes)
 {
     struct fake_tails *t = from->tails;
     uint8_t wire[DSDN_TAIL_ASK_BYTES];
-    struct fake_tail_message *m = malloc(sizeof *m + (ask->action == TAIL_APPEND ? bytes.len : TAIL_PART_MAX));
+    struct fake_tail_message *m =
+        malloc(sizeof *m + (ask->action == TAIL_APPEND ? bytes.len : TAIL_PART_MAX));
     if (!m) abort();
     assert_true(bytes.len <= TAIL_PART_MAX && node[0] >= 1 && node[0] <= t->node_cnt);
     *m = (struct fake_tail_message){.from = from, .node = &t->nodes[node[0] - 1]};
-    m->request = (struct tail_request){.bytes = {m->bytes, bytes.len}, .room = m->bytes, .done = fake_tails_done};
+    m->request =
+        (struct tail_request){.bytes = {m->bytes, bytes.len}, .room = m->bytes, .done = fake_tails_done};
     tail_ask_encode(ask, wire);
     assert_true(tail_ask_decode(wire, bytes.len, &m->request.ask));
     memcpy(m->request.owner, from->key, 32);
@@ -132,7 +137,8 @@ static inline void fake_tails_end(struct fake_tails *t, struct fake_tail_message
     if (m->call && !why) {
         tail_answer_encode(&m->request.answer, wire);
         assert_true(tail_answer_decode(wire, &m->call->answer));
-        if (m->request.len) assert_int_equal(dsdn_buffer_add(&m->call->bytes, m->bytes, m->request.len, NULL), 0);
+        if (m->request.len)
+            assert_int_equal(dsdn_buffer_add(&m->call->bytes, m->bytes, m->request.len, NULL), 0);
     }
     free(m);
 }
@@ -143,7 +149,8 @@ static inline bool fake_tails_advance(struct fake_tails *t, struct fake_tail_mes
     const bool is_cut = m->node->is_down || m->from->cut_off >> (m->node - t->nodes) & 1;
     if (m->node->is_silent) return false;
     if (m->stage == FAKE_TAIL_TAKEN) {
-        for (struct tail_job *job; (job = tail_store_next(m->node->store)); tail_job_done(job, t->now_ms)) tail_job_run(job);
+        for (struct tail_job *job; (job = tail_store_next(m->node->store)); tail_job_done(job, t->now_ms))
+            tail_job_run(job);
     } else if (is_cut || m->stage == FAKE_TAIL_ANSWERED) {
         fake_tails_end(t, m, is_cut ? "connection refused" : NULL);
     } else {
@@ -184,7 +191,8 @@ static inline void fake_tails_step(struct fake_tails *t, uint64_t *seed)
 static inline void fake_tails_restart(struct fake_tails *t, uint32_t number, bool loses_disk)
 {
     struct fake_tail_node *node = &t->nodes[number];
-    const struct tail_store_options options = {.dir = node->dir.text, .io = &t->io, .owner_bytes = t->owner_bytes};
+    const struct tail_store_options options = {
+        .dir = node->dir.text, .io = &t->io, .owner_bytes = t->owner_bytes};
     tail_store_close(node->store);
     for (struct fake_tail_message *m = t->messages, *next; m; m = next) {
         next = m->next;
@@ -208,11 +216,12 @@ static inline struct fake_tails *fake_tails_new(uint32_t node_cnt)
 {
     struct fake_tails *t = malloc(sizeof *t);
     if (!t) abort();
-    *t = (struct fake_tails){.has_lease = true, .node_cnt = node_cnt, .dir = scratch_make(), .io = dsdn_io_system};
+    *t = (struct fake_tails){
+        .has_lease = true, .node_cnt = node_cnt, .dir = scratch_make(), .io = dsdn_io_system};
     t->io.fsync = fake_tails_fsync;
     t->io.sync_dir = fake_tails_sync_dir;
     for (uint32_t i = 0; i < node_cnt; i++) {
-        t->nodes[i].about.key[0] = t->nodes[i].about.operator[0] = (uint8_t)(i + 1);
+        t->nodes[i].about.key[0] = t->nodes[i].about.operator[0] =(uint8_t)(i + 1);
         t->nodes[i].dir = sub(&t->dir, (const char[]){(char)('a' + i), 0});
         fake_tails_restart(t, i, false);
     }
@@ -224,7 +233,10 @@ static inline struct tail_network *fake_tails_join(struct fake_tails *t, const u
 {
     struct fake_tail_owner *o = malloc(sizeof *o);
     if (!o) abort();
-    *o = (struct fake_tail_owner){.network = {o, fake_tails_candidates, fake_tails_begin, fake_tails_cancel, fake_tails_tell}, .tails = t, .next = t->owners};
+    *o = (struct fake_tail_owner){
+        .network = {o, fake_tails_candidates, fake_tails_begin, fake_tails_cancel, fake_tails_tell},
+        .tails = t,
+        .next = t->owners};
     memcpy(o->key, owner, 32);
     t->owners = o;
     return &o->network;

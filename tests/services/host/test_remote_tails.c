@@ -11,19 +11,21 @@ static struct dsdn_serve_options servers[HOSTS];
 static uint32_t gap_cnt;
 static const uint8_t secret[32];
 
-static void ignore(struct tail_request *)
-{
-}
+static void ignore(struct tail_request *) {}
 
 static void take_tail(struct test_node *n, struct dsdn_job *job, uint8_t *reply)
 {
     struct tail_store *store = disks->nodes[n - hosts].store;
-    struct tail_request r = {.has_lease = true, .bytes = job->ask.bytes, .room = reply + DSDN_FRAME_HEAD + DSDN_TAIL_ANSWER_BYTES, .done = ignore};
+    struct tail_request r = {.has_lease = true,
+                             .bytes = job->ask.bytes,
+                             .room = reply + DSDN_FRAME_HEAD + DSDN_TAIL_ANSWER_BYTES,
+                             .done = ignore};
     assert_int_equal(servers[n - hosts].features, DSDN_FEATURE_TAILS);
     assert_true(tail_ask_decode(job->ask.tail, job->ask.bytes.len, &r.ask));
     memcpy(r.owner, job->peer.id, 32);
     tail_store_take(store, &r, ticks_ms);
-    for (struct tail_job *work; (work = tail_store_next(store)); tail_job_done(work, ticks_ms)) tail_job_run(work);
+    for (struct tail_job *work; (work = tail_store_next(store)); tail_job_done(work, ticks_ms))
+        tail_job_run(work);
     tail_answer_encode(&r.answer, job->tail.answer);
     job->tail.len = r.len;
     job->tail.is_answered = true;
@@ -34,7 +36,8 @@ static void restart_node(int i, uint32_t features)
 {
     const int person = hosts[i].person;
     const uint8_t seed[32] = {(uint8_t)i, (uint8_t)(ticks_ms / TICK_MS)};
-    servers[i] = (struct dsdn_serve_options){.genesis = follower.genesis.hash, .key = &chain.keys[person], .seed = seed, .features = features};
+    servers[i] = (struct dsdn_serve_options){
+        .genesis = follower.genesis.hash, .key = &chain.keys[person], .seed = seed, .features = features};
     dsdn_serve_free(hosts[i].serve);
     hosts[i].serve = dsdn_serve_new(&servers[i]);
     hosts[i].take_tail = take_tail;
@@ -59,7 +62,8 @@ static int begin(void **unused)
     disks = fake_tails_new(HOSTS);
     gap_cnt = 0;
     for (int i = 0; i < HOSTS; i++) restart_node(i, 0);
-    writer = tail_writer_open(&(struct tail_writer_options){.network = remote_calls(remote)->tails, .id = {1}});
+    writer =
+        tail_writer_open(&(struct tail_writer_options){.network = remote_calls(remote)->tails, .id = {1}});
     return 0;
 }
 
@@ -114,11 +118,13 @@ static void candidates_are_spread_over_operators_and_need_the_newest_state(void 
     struct dsdn_state *s = chain_state(&chain);
     struct tail_candidates c;
     for (int i = 0; i < HOSTS; i++)
-        memset(dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, hosts[i].person)))->operator, i == 0, 32);
+        memset(dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, hosts[i].person)))->operator, i == 0,
+               32);
     dsdn_state_settle(s);
     for (uint64_t seed = 0; seed < 20; seed++) {
         network->candidates(network->self, seed, &c);
-        assert_true(c.cnt == HOSTS && c.has_several_operators && c.nodes[0].operator[0] != c.nodes[1].operator[0]);
+        assert_true(c.cnt == HOSTS && c.has_several_operators &&
+                    c.nodes[0].operator[0] != c.nodes[1].operator[0]);
     }
     live = false;
     network->candidates(network->self, 0, &c);
@@ -129,8 +135,9 @@ static void candidates_are_spread_over_operators_and_need_the_newest_state(void 
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TAIL_TEST(old_nodes_are_passed_over_at_once_until_they_are_upgraded),
-                                       TAIL_TEST(a_large_record_travels_in_order_and_past_restarts),
-                                       TAIL_TEST(candidates_are_spread_over_operators_and_need_the_newest_state)};
+    const struct CMUnitTest tests[] = {
+        TAIL_TEST(old_nodes_are_passed_over_at_once_until_they_are_upgraded),
+        TAIL_TEST(a_large_record_travels_in_order_and_past_restarts),
+        TAIL_TEST(candidates_are_spread_over_operators_and_need_the_newest_state)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "services/host/s3_directory.h"
+#include "sinks/files/format.h"
 #include "sinks/s3/sigv4.h"
 #include "tests/simulator/platform/private.h"
 
@@ -22,7 +23,9 @@ int action_fund_space(struct dsdn *client, void *, struct dsdn_error *error)
 {
     struct client_space *space = NULL;
     int rc = client_space_open(client, &(struct client_space_options){}, &space, error);
-    if (!rc) rc = client_space_fund(space, &(struct space_need){.bytes = UINT64_C(1) << 30, .files = 10000, .copies = 3}, error);
+    if (!rc)
+        rc = client_space_fund(
+            space, &(struct space_need){.bytes = UINT64_C(1) << 30, .files = 10000, .copies = 3}, error);
     client_space_close(space);
     return rc;
 }
@@ -44,20 +47,22 @@ struct s3_gateway *s3_gateway_new(const struct user *owner, const char *name)
     g->machine = machine_new("%s", name);
     (void)snprintf(g->data, sizeof g->data, "%s/data", g->machine->name);
     bucket_space_key(&owner->key, 0, &g->space);
-    g->options = (struct s3_daemon_options){.host = {.data = g->data,
-                                                     .genesis = GENESIS_FILE,
-                                                     .da = CELESTIA_URL,
-                                                     .coordinator = network.coordinator->url,
-                                                     .log_format = "text",
-                                                     .keep_log_days = KEEP_LOG_UNSET,
-                                                     .poll_ms = 1000},
-                                            .listen = "0.0.0.0" S3_PORT,
-                                            .proxy = true,
-                                            .defaults = {.enc = DSDN_FILE_AES, .keep_ms = BUCKET_KEEP_DEFAULT},
-                                            .cache_mib = 1024,
-                                            .public_gib = 100,
-                                            .flush_timeout_s = 60};
-    SIM_CHECK(!process_run(g->machine, write_keys, g, &error), "cannot give %s its keys: %s", name, error.message);
+    g->options =
+        (struct s3_daemon_options){.host = {.data = g->data,
+                                            .genesis = GENESIS_FILE,
+                                            .da = CELESTIA_URL,
+                                            .coordinator = network.coordinator->url,
+                                            .log_format = "text",
+                                            .keep_log_days = KEEP_LOG_UNSET,
+                                            .poll_ms = 1000},
+                                   .listen = "0.0.0.0" S3_PORT,
+                                   .proxy = true,
+                                   .defaults = {.enc = DSDN_FILE_AES, .keep_ms = BUCKET_KEEP_DEFAULT},
+                                   .cache_mib = 1024,
+                                   .public_gib = 100,
+                                   .flush_timeout_s = 60};
+    SIM_CHECK(!process_run(g->machine, write_keys, g, &error), "cannot give %s its keys: %s", name,
+              error.message);
     return g;
 }
 
@@ -83,7 +88,8 @@ static void on_ended(struct call *call)
     process_notify(w->process);
 }
 
-unsigned s3_request(const struct s3_gateway *g, const char *method, const char *path, struct dsdn_view body, struct dsdn_buffer *response)
+unsigned s3_request(const struct s3_gateway *g, const char *method, const char *path, struct dsdn_view body,
+                    struct dsdn_buffer *response)
 {
     struct waiter waiter = {.process = current};
     struct dsdn_text address;
@@ -102,7 +108,8 @@ unsigned s3_request(const struct s3_gateway *g, const char *method, const char *
     while (!waiter.has_ended) process_wait(MINUTE);
     const unsigned status = call->end == CALL_ANSWERED ? call->status : 0;
     if (response) response->len = 0;
-    if (response && status && call->response_len) SIM_CHECK(!dsdn_buffer_add(response, call->response, call->response_len, NULL), "out of memory");
+    if (response && status && call->response_len)
+        SIM_CHECK(!dsdn_buffer_add(response, call->response, call->response_len, NULL), "out of memory");
     call_release(call);
     return status;
 }

@@ -8,7 +8,7 @@
 
 struct s3_gateway {
     struct machine *machine;
-    struct process *process; /* the newest; NULL before the first start */
+    struct process *process;          /* the newest; NULL before the first start */
     struct s3_daemon_options options; /* the program's defaults; they may be changed while it does not run */
     struct dsdn_sign_key space;
     char data[40];
@@ -23,6 +23,7 @@ void s3_gateway_start(struct s3_gateway *g);
 
 /* In a process: sends a signed request, and waits for the response.  Returns its status, or 0 if the
  * connection has failed.  `response` may be NULL. */
-unsigned s3_request(const struct s3_gateway *g, const char *method, const char *path, struct dsdn_view body, struct dsdn_buffer *response);
+unsigned s3_request(const struct s3_gateway *g, const char *method, const char *path, struct dsdn_view body,
+                    struct dsdn_buffer *response);
 
 #endif

@@ -18,7 +18,7 @@ enum {
     ROUNDS = 3,
     DOUBTS_MAX = 256,
     SIZE_MAX_BYTES = 1500000,
-    PATH_CAP = 32,
+    PATH_CAP = 64,
     QUICK_MS = 1000, /* less than any commit takes */
 };
 
@@ -66,9 +66,11 @@ static void change(struct key *key, uint8_t *bytes)
     char path[PATH_CAP];
     name_key(key, path);
     test_file_read(&(struct test_file){.seed = content.seed, .size = content.size}, 0, bytes, content.size);
-    const unsigned status = s3_request(story.gateway, content.size ? "PUT" : "DELETE", path, (struct dsdn_view){bytes, content.size}, NULL);
+    const unsigned status = s3_request(story.gateway, content.size ? "PUT" : "DELETE", path,
+                                       (struct dsdn_view){bytes, content.size}, NULL);
     if (status / 100 == 2) {
-        SIM_CHECK(!comes_too_late, "%s has confirmed a change of %s after the takeover", story.gateway->machine->name, path);
+        SIM_CHECK(!comes_too_late, "%s has confirmed a change of %s after the takeover",
+                  story.gateway->machine->name, path);
         key->confirmed = content;
         key->doubt_cnt = 0;
         story.confirmed_cnt++;
@@ -93,14 +95,16 @@ static int write_until_stopped(void *first_key, struct dsdn_error *)
 }
 
 /* Returns the first status that is no failure of the gateway or the connection. */
-static unsigned insist(const struct s3_gateway *g, const char *method, const char *path, struct dsdn_buffer *response)
+static unsigned insist(const struct s3_gateway *g, const char *method, const char *path,
+                       struct dsdn_buffer *response)
 {
     for (const uint64_t begun_ms = sim.now_ms;; sim_run(SECOND / 4)) {
         const unsigned status = s3_request(g, method, path, (struct dsdn_view){}, response);
         const struct process_status *gateway = process_status(g->process);
         if (status && status / 100 != 5) return status;
         SIM_CHECK(gateway->running, "%s has stopped: %s", g->machine->name, gateway->error.message);
-        SIM_CHECK(sim.now_ms - begun_ms < 5 * MINUTE, "%s %s keeps failing with %u: %.*s", method, path, status, (int)response->len, response->bytes);
+        SIM_CHECK(sim.now_ms - begun_ms < 5 * MINUTE, "%s %s keeps failing with %u: %.*s", method, path,
+                  status, (int)response->len, response->bytes);
     }
 }
 
@@ -111,7 +115,8 @@ static int create_buckets(void *, struct dsdn_error *)
         char path[PATH_CAP];
         (void)snprintf(path, sizeof path, "/bucket-%d", i);
         const unsigned status = insist(story.gateway, "PUT", path, &response);
-        SIM_CHECK(status == 200, "%s cannot be created: %u %.*s", path, status, (int)response.len, response.bytes);
+        SIM_CHECK(status == 200, "%s cannot be created: %u %.*s", path, status, (int)response.len,
+                  response.bytes);
     }
     dsdn_buffer_free(&response);
     return DSDN_OK;
@@ -121,7 +126,8 @@ static bool is_content(const struct content *content, unsigned status, const str
 {
     if (!content->size) return status == 404;
     const struct test_file file = {.seed = content->seed, .size = content->size};
-    return status == 200 && response->len == content->size && test_file_matches(&file, 0, response->bytes, response->len);
+    return status == 200 && response->len == content->size &&
+           test_file_matches(&file, 0, response->bytes, response->len);
 }
 
 static int await_service(void *gateway, struct dsdn_error *)
@@ -147,8 +153,10 @@ static int read_all(void *, struct dsdn_error *)
         for (uint32_t i = 0; i < key->doubt_cnt; i++)
             if (is_content(&key->doubts[i], status, &response)) key->confirmed = key->doubts[i];
         key->doubt_cnt = 0;
-        SIM_CHECK(is_content(&key->confirmed, status, &response), "%s gives status %u and %zu bytes, after a confirmed %s of %llu bytes", path, status,
-                  response.len, key->confirmed.size ? "write" : "deletion", (unsigned long long)key->confirmed.size);
+        SIM_CHECK(is_content(&key->confirmed, status, &response),
+                  "%s gives status %u and %zu bytes, after a confirmed %s of %llu bytes", path, status,
+                  response.len, key->confirmed.size ? "write" : "deletion",
+                  (unsigned long long)key->confirmed.size);
     }
     dsdn_buffer_free(&response);
     return DSDN_OK;
@@ -177,7 +185,8 @@ static void load(void)
 {
     story.stops = story.is_replaced = false;
     for (size_t i = 0; i < CLIENTS; i++)
-        story.writers[i] = process_status(process_start(story.clients, write_until_stopped, &story.keys[i * KEYS_EACH]));
+        story.writers[i] =
+            process_status(process_start(story.clients, write_until_stopped, &story.keys[i * KEYS_EACH]));
     for (uint64_t phases = sim_between(1, 3); phases; phases--) {
         const struct machine *node = any_node()->machine;
         machine_cut(story.gateway->machine, node, sim_chance(50));
@@ -226,7 +235,8 @@ static void play_round(enum gateway_fate fate, enum node_fate node_fate)
     if (fate == GATEWAY_LOSES_POWER) machine_lose_power(old->machine);
     strike_node(node, node_fate);
     if (fate == GATEWAY_LOSES_POWER) {
-        for (uint32_t i = 0; i < network.node_cnt; i++) machine_cut(old->machine, network.nodes[i]->machine, false);
+        for (uint32_t i = 0; i < network.node_cnt; i++)
+            machine_cut(old->machine, network.nodes[i]->machine, false);
         s3_gateway_start(old);
         stop_load();
     } else {
@@ -252,14 +262,16 @@ SCENARIO(s3_takeover, 3)
     story.gateway = start_gateway(false);
     SIM_CHECK(!process_run(story.clients, create_buckets, NULL, NULL), "the buckets cannot be created");
     for (uint64_t round = 0; round < ROUNDS; round++)
-        play_round((enum gateway_fate)((seed + round) % GATEWAY_FATES), (enum node_fate)sim_random(NODE_FATES));
+        play_round((enum gateway_fate)((seed + round) % GATEWAY_FATES),
+                   (enum node_fate)sim_random(NODE_FATES));
     sim_note("%u changes were confirmed, %u of them without the log", story.confirmed_cnt, story.quick_cnt);
     SIM_CHECK(story.quick_cnt > 0, "every confirmation has waited for the log");
 
     const struct process_status *last = process_status(story.gateway->process);
     process_terminate(story.gateway->process);
     SIM_AWAIT(!last->running, 90 * SECOND);
-    SIM_CHECK(!last->rc && !last->leaked, "the gateway has stopped with %d and leaked %llu bytes", last->rc, (unsigned long long)last->leaked);
+    SIM_CHECK(!last->rc && !last->leaked, "the gateway has stopped with %d and leaked %llu bytes", last->rc,
+              (unsigned long long)last->leaked);
     story.gateway = start_gateway(true);
     SIM_CHECK(!process_run(story.clients, read_all, NULL, NULL), "the keys cannot be read");
     network_end();
