@@ -55,10 +55,10 @@ static int configure(struct call *c, unsigned which, struct dsdn_error *error)
 }
 
 /* lenient: a writer that cannot be asked is only a warning. */
-static int flush_writers(struct call *c, bool lenient, struct dsdn_error *error)
+static int flush_writers(struct call *c, bool lenient, bool takes_over, struct dsdn_error *error)
 {
     const struct writers_query query = {*c->settings.name ? c->settings.name : NULL, own.endpoint,
-                                        true, lenient, .variable = getenv};
+                                        true, lenient, .variable = getenv, .takes_over = takes_over};
     return client_space_ask_writers(c->space, &query, NULL, error);
 }
 
@@ -179,7 +179,7 @@ static int remove_reader(struct call *c, struct dsdn_error *error)
 static int take_over(struct call *c, struct dsdn_error *error)
 {
     c->settings.writer = c->space->writer;
-    int rc = flush_writers(c, true, error);
+    int rc = flush_writers(c, true, true, error);
     return rc ? rc : configure(c, BUCKET_SET_WRITER, error);
 }
 
@@ -189,7 +189,7 @@ static int release(struct call *c, struct dsdn_error *error)
     if (!memcmp(writer->id, c->settings.writer.id, sizeof writer->id)) return client_space_flush(c->space, error);
     if (memcmp(writer->id, c->space->writer.id, sizeof writer->id) != 0 && !c->options->force)
         return dsdn_fail(error, DSDN_E_LOCKED, "the gateway on %s writes to bucket %s; release it there, or use --force", writer->name, c->settings.name);
-    int rc = flush_writers(c, true, error);
+    int rc = flush_writers(c, true, true, error);
     return rc ? rc : configure(c, BUCKET_SET_WRITER, error);
 }
 
@@ -269,7 +269,7 @@ static int flush(struct call *c, struct dsdn_error *error)
 {
     int rc = client_space_flush(c->space, error);
     if (!rc) rc = client_space_renew(c->space, error);
-    if (!rc) rc = flush_writers(c, c->options->force, error);
+    if (!rc) rc = flush_writers(c, c->options->force, false, error);
     if (!rc) rc = client_space_seal(c->space, true, error);
     if (!rc && *c->settings.name)
         CLIENT_SPACE_AWAIT(rc, c->space, error,

@@ -116,7 +116,7 @@ await is_answered_at nodes load/third -T small || fail "the third gateway gets n
 ends 0 dsdn bucket flush
 erase
 for node in 1 2 3 4; do "$run" kill $node; done
-rm -r dev/node-[1-4]/tails
+rm -r dev/node-[1-4]/chunks/tails
 for node in 1 2 3 4; do "$run" again $node; done
 refuses 2 "--accept-loss" dsdn bucket take-over load
 refuses 2 "--accept-loss" timeout "$patience" dsdn-s3 --data data --listen 127.0.0.1:0 --poll 40 --take-over
