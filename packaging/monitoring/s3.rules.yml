@@ -26,6 +26,11 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} cannot sync or commit its writes", runbook: an-s3-gateway-cannot-commit}
+      - alert: DsdnS3Takeover
+        expr: dsdn_unready{reason="TAKEOVER"} == 1
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} cannot write to a bucket, because a takeover has not ended; see its /ready", runbook: an-s3-gateway-cannot-commit}
       - alert: DsdnS3Conflicts
         expr: increase(dsdn_s3_conflicts_total[1h]) > 0
         labels: {severity: ticket}
