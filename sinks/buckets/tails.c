@@ -415,9 +415,11 @@ int bucket_confirm(struct bucket *b, uint64_t serial, enum confirm_scope scope, 
         if (standing == NOT_ON_NODES && !space_log(s).live)
             return dsdn_fail(error, DSDN_E_AGAIN, "neither the nodes nor the log can be reached");
     } else if (standing == NOT_ON_NODES) {
-        *level = BUCKET_LOG;
+        rc = space_reached(s, b, serial, BUCKET_NODES, error);
+        if (rc || !space_reached(s, b, serial, BUCKET_LOG, nullptr)) *level = BUCKET_LOG;
+        return rc;
     }
-    return space_reached(s, b, serial, *level == BUCKET_NODES ? BUCKET_SPOOL : *level, error);
+    return space_reached(s, b, serial, BUCKET_SPOOL, error);
 }
 
 void tails_status(const struct space *s, struct tails_status *status)

@@ -324,9 +324,30 @@ static int check_published(struct bucket *b, uint64_t serial, struct dsdn_error 
     return dsdn_fail(error, DSDN_E_AGAIN, "%s", why->code ? why->message : "the commit is being written");
 }
 
+static int check_not_lost(const struct space *s, const struct bucket *bucket, uint64_t serial, struct dsdn_error *error)
+{
+    for (uint64_t i = 0; i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
+        if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
+    if (bucket && serial && serial <= s->lost_forgotten)
+        return dsdn_fail(error, DSDN_E_IO, "so many writes lost against another writer that the result of this one is not known");
+    return DSDN_OK;
+}
+
+/* The last copies can take an hour.  The head moves without them only if more than half are stored, which are at least two. */
+static bool is_mostly_stored(const struct bucket *b, uint64_t serial)
+{
+    const struct packs *packs = b->space->packs;
+    if (!b->owed_cnt || b->leftovers.cnt || (b->unpublished && b->unpublished->header.serial <= serial)) return false;
+    for (const struct owed_pack *o = b->owed; o < b->owed + b->owed_cnt; o++)
+        if (!packs_mostly_stored(packs, &b->id, o->id) && !packs_is_stored(packs, &b->id, o->id)) return false;
+    return true;
+}
+
 int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum bucket_level level, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
+    if (level == BUCKET_NODES && bucket && !bucket_follow(bucket, NULL) && is_mostly_stored(bucket, serial))
+        return check_not_lost(s, bucket, serial, error);
     if (level == BUCKET_NODES) level = BUCKET_LOG;
     if (serial > s->journal.durable && s->journal.failure.code) return pass_on(&s->journal.failure, error);
     for (struct bucket *b = bucket ? bucket : s->buckets; level >= BUCKET_LOG && b; b = bucket ? NULL : b->next) {
@@ -337,11 +358,7 @@ int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum 
     if (rc) return rc;
     if (serial > s->journal.durable) return dsdn_fail(error, DSDN_E_AGAIN, "the spool is being synced");
     if (level == BUCKET_SEALED && (rc = seal_reached(s, bucket, serial, error))) return rc;
-    for (uint64_t i = 0; level >= BUCKET_LOG && i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
-        if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
-    if (level >= BUCKET_LOG && bucket && serial && serial <= s->lost_forgotten)
-        return dsdn_fail(error, DSDN_E_IO, "so many writes lost against another writer that the result of this one is not known");
-    return DSDN_OK;
+    return level >= BUCKET_LOG ? check_not_lost(s, bucket, serial, error) : DSDN_OK;
 }
 
 uint64_t space_serial(const struct space *s)

@@ -27,7 +27,10 @@
 static int setup(void **state)
 {
     gw_setup(state);
-    ASK(200, "", "PUT /old");
+    struct bucket_settings old = gw.options.defaults;
+    strcpy(old.name, "old");
+    RIG_OK(space_create(gw.options.space, &old, NULL, NULL, &rig.error));
+    side_flush(&rig.sides[0]);
     gw_stop();
     side_make_format_1(side_start(0), "old");
     side_stop(&rig.sides[0]);

@@ -65,7 +65,7 @@ static const struct step {
      "ListAllMyBucketsResult(Owner" ACCOUNT "Buckets(Bucket(Name(new)CreationDate(2*Z)))Prefix(n))"},
     {"GetBucketLocation", "GET /new?location", "", 200, XML, "LocationConstraint(eu)"},
     {"GetBucketVersioning", "GET /new?versioning", "", 200, XML, "VersioningConfiguration()"},
-    {"PutBucketAcl", "PUT /new?acl\nx-amz-acl:bucket-owner-read", "", 200, NODES, ""},
+    {"PutBucketAcl", "PUT /new?acl\nx-amz-acl:bucket-owner-read", "", 200, LOG, ""},
     {"GetBucketAcl", "GET /new?acl", "", 200, XML, ACL},
     {"PutBucketTagging", "PUT /new?tagging", TAGS, 204, NODES, ""},
     {"GetBucketTagging", "GET /new?tagging", "", 200, XML, "Tagging(TagSet(Tag(Key(k=)Value(v&amp;))))"},
