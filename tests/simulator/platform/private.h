@@ -234,7 +234,7 @@ struct call *call_accept(struct sim_listener *l);
 /* Each of these ends the server's use of the call. */
 void call_respond(struct call *call, const void *bytes, size_t len);
 void call_break(struct call *call);
-void call_ignore(struct call *call);
+void call_leave_unanswered(struct call *call);
 
 uint64_t link_latency(const struct machine *m);
 bool link_is_open(const struct machine *from, const struct machine *to);
