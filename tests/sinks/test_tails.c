@@ -256,8 +256,8 @@ static void two_nodes_of_one_operator_confirm_only_if_there_is_no_other(void **)
     assert_true(!tail_synced(writer) && status().health == TAIL_STALLED);
     open_writer();
     assert_true(!tail_writer_place(writer) && status().health == TAIL_STALLED);
-    assert_non_null(
-        strstr(status().trouble.message, "different operators that keep new writes: node 03000000: connection refused"));
+    assert_non_null(strstr(status().trouble.message,
+                           "different operators that keep new writes: node 03000000: connection refused"));
 
     net->nodes[2].about.operator[0] = 1;
     const uint64_t last = append(10);
