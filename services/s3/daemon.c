@@ -24,7 +24,7 @@ enum {
     FUNDS_MS = 1000,
     OUTAGE_MS = 500,           /* without the DA layer at the start, after which the state on disk is used */
     GIVE_UP_MS = 15000,        /* without it at the end, after which the gateway stops waiting for a commit */
-    TAKE_OVER_HOLD_MS = 30000, /* for which requests wait for a takeover */
+    TAKE_OVER_HOLD_MS = 30000, /* for which requests wait to learn whether there is anything to take over */
     REQUESTS_GRACE_MS = 5000,  /* for requests under way when the gateway stops */
 };
 #define CURRENT_MARK "caught-up"
@@ -40,7 +40,8 @@ static bool is_stalled_for(const struct s3_daemon *d, uint64_t ms)
  * empty, and a client that mirrors them would delete its files. */
 bool s3_daemon_serves(const struct s3_daemon *d)
 {
-    if (d->taking_over && clock_ticks() - d->opened_ms < TAKE_OVER_HOLD_MS) return false;
+    /* Until the log names us, the former writer may confirm writes that we would not show. */
+    if (d->taking_over && (d->has_found_foreign || clock_ticks() - d->opened_ms < TAKE_OVER_HOLD_MS)) return false;
     return d->host.has_state || d->uses_disk_state;
 }
 
@@ -97,7 +98,7 @@ static int take_over(struct s3_daemon *d, struct dsdn_error *error)
     int rc = space_list(d->space, find_foreign, &f, error);
     if (f.no_memory) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of buckets");
     if (rc == DSDN_E_INCOMPLETE && f.cnt) rc = DSDN_OK;
-    if (!rc) d->taking_over = f.cnt != 0;
+    if (!rc) d->taking_over = d->has_found_foreign = f.cnt != 0;
     for (size_t i = 0; !rc && i < f.cnt; i++)
         if ((rc = take_over_bucket(d, f.buckets[i], error)) == DSDN_E_AGAIN) rc = DSDN_OK;
     free((void *)f.buckets);

@@ -45,6 +45,7 @@ struct s3_daemon {
     bool uses_disk_state;    /* there was an outage, so requests do not wait for the host to catch up */
     uint64_t answered_ms;    /* when the host was last not stalled */
     bool taking_over;        /* --take-over is not done yet */
+    bool has_found_foreign;  /* ... and a head names another writer */
     uint64_t stopping_ms;    /* when the signal came; 0: none has */
     struct dsdn_error left;  /* what only the spool had at the end; code 0: nothing */
     uint64_t failed_ms, failed_cnt; /* when a failed request was last logged, and how many were not since */

@@ -107,6 +107,7 @@ struct tailing {
     struct tail_recovery *recovery; /* of the tail of another run */
     struct bucket_tail seen;   /* that the head named at the last look */
     bool is_wanted;            /* somebody has asked for BUCKET_NODES */
+    bool has_written;          /* this run has changed a key */
     bool has_read;             /* this run has read the tail of another */
     uint64_t retry_ms;         /* no tail is begun before then */
     uint64_t fenced;           /* no transaction up to this serial is confirmed */

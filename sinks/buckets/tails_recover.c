@@ -70,6 +70,13 @@ static uint64_t last_known_serial(const struct bucket *b)
     return serial;
 }
 
+/* In an outage, a gateway may write on top of its own spool.  The unconfirmed end of its old tail would then
+ * come after later writes. */
+static bool is_overtaken(const struct bucket *b)
+{
+    return is_of_this_spool(b) && b->tailing.has_written;
+}
+
 static int open_reader(struct bucket *b, struct dsdn_error *error)
 {
     struct space *s = b->space;
@@ -124,7 +131,7 @@ static void advance(struct bucket *b)
     struct tail_recovery *r = b->tailing.recovery;
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (r->is_done || b->space->now_ms < r->retry_ms) return;
-    int rc = read_some(b, &why);
+    int rc = is_overtaken(b) ? DSDN_OK : read_some(b, &why);
     if (rc == DSDN_E_AGAIN) return;
     b->space->changed = true;
     r->is_done = !rc;

@@ -134,6 +134,7 @@ static int add(struct bucket *b, unsigned which, const struct bucket_settings *s
     int rc = transaction_new(&header, settings, changes, cnt, &t, error);
     if (rc) return rc;
     if (roles) transaction_set_roles(t, roles);
+    b->tailing.has_written |= cnt && !(flags & TRANSACTION_UPKEEP);
     t->bucket_created_ms = settings->created_ms;
     return enqueue(b, t, serial, error);
 }

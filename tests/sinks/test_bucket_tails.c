@@ -311,6 +311,26 @@ static void a_gateway_recovers_what_its_own_spool_has_lost(void **state)
     expect_no_conflict(a);
 }
 
+static void an_old_tail_does_not_overtake_a_write_of_an_outage(void **state)
+{
+    (void)state;
+    size_t len;
+    struct side *a = start_gateway(0);
+    put(a, "key", "one");
+    uint8_t *synced = slurp(sub(&a->dir, "journal").text, &len);
+    rig_put(a->bucket, "key", "only on the nodes");
+    rig_step();
+    side_stop(a);
+    spew(sub(&a->dir, "journal").text, synced, len);
+    free(synced);
+    rig.net->log_away = true;
+    rig_put(side_start(0)->bucket, "key", "later");
+    rig.net->log_away = false;
+    rig_turns(5);
+    side_flush(a);
+    rig_expect(a->bucket, "key", "later");
+}
+
 static void a_bucket_is_deleted_and_created_in_the_log(void **state)
 {
     (void)state;
@@ -345,6 +365,7 @@ int main(void)
         TEST(a_dead_node_is_replaced_without_a_gap),
         TEST(a_large_object_is_sent_once_and_holds_up_no_small_one),
         TEST(a_gateway_recovers_what_its_own_spool_has_lost),
+        TEST(an_old_tail_does_not_overtake_a_write_of_an_outage),
         TEST(a_bucket_is_deleted_and_created_in_the_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

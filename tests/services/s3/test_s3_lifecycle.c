@@ -362,6 +362,9 @@ static void take_over_two_buckets(void)
     assert_false(s3_daemon_serves(d));
     tick(HOST_LIVE, 1);
     assert_true(s3_daemon_serves(d));
+    for (int i = 0; i < 3; i++, rig_step())
+        assert_int_equal(d->host.service->duties(d, &rig.error), DSDN_OK);
+    assert_false(s3_daemon_serves(d)); /* the log still names the other one */
     for (int i = 0; i < 10; i++, rig_turn())
         assert_int_equal(d->host.service->duties(d, &rig.error), DSDN_OK);
     assert_true(!d->taking_over && logged_has("bucket one from host-b") && !logged_has("bucket test"));
