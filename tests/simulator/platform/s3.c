@@ -58,6 +58,7 @@ struct s3_gateway *s3_gateway_new(const struct user *owner, const char *name)
                                    .listen = "0.0.0.0" S3_PORT,
                                    .proxy = true,
                                    .defaults = {.enc = DSDN_FILE_AES, .keep_ms = BUCKET_KEEP_DEFAULT},
+                                   .copies = 3,
                                    .cache_mib = 1024,
                                    .public_gib = 100,
                                    .flush_timeout_s = 60};
