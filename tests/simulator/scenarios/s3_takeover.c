@@ -68,6 +68,9 @@ static void change(struct key *key, uint8_t *bytes)
     test_file_read(&(struct test_file){.seed = content.seed, .size = content.size}, 0, bytes, content.size);
     const unsigned status = s3_request(story.gateway, content.size ? "PUT" : "DELETE", path,
                                        (struct dsdn_view){bytes, content.size}, NULL);
+    if (sim.verbose)
+        sim_note("%s with %llu bytes: %u after %llu ms", path, (unsigned long long)content.size, status,
+                 (unsigned long long)(sim.now_ms - begun_ms));
     if (status / 100 == 2) {
         SIM_CHECK(!comes_too_late, "%s has confirmed a change of %s after the takeover",
                   story.gateway->machine->name, path);
