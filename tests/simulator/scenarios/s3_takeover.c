@@ -16,7 +16,7 @@ enum {
     KEYS = CLIENTS * KEYS_EACH,
     BUCKETS = 2,
     ROUNDS = 3,
-    DOUBTS_MAX = 256,
+    DOUBTS_MAX = 1024,
     SIZE_MAX_BYTES = 1500000,
     PATH_CAP = 64,
     QUICK_MS = 1000, /* less than any commit takes */
@@ -41,7 +41,7 @@ static struct story {
     struct s3_gateway *gateway; /* that the clients write to */
     struct key keys[KEYS];
     const struct process_status *writers[CLIENTS];
-    bool is_replaced; /* a successor has served a request */
+    bool is_replaced; /* a successor has confirmed a write */
     bool stops;
     uint32_t confirmed_cnt, quick_cnt, gateway_cnt;
 } story;
@@ -106,7 +106,7 @@ static unsigned insist(const struct s3_gateway *g, const char *method, const cha
         const struct process_status *gateway = process_status(g->process);
         if (status && status / 100 != 5) return status;
         SIM_CHECK(gateway->running, "%s has stopped: %s", g->machine->name, gateway->error.message);
-        SIM_CHECK(sim.now_ms - begun_ms < 5 * MINUTE, "%s %s keeps failing with %u: %.*s", method, path,
+        SIM_CHECK(sim.now_ms - begun_ms < 15 * MINUTE, "%s %s keeps failing with %u: %.*s", method, path,
                   status, (int)response->len, response->bytes);
     }
 }
@@ -133,13 +133,16 @@ static bool is_content(const struct content *content, unsigned status, const str
            test_file_matches(&file, 0, response->bytes, response->len);
 }
 
-static int await_service(void *gateway, struct dsdn_error *)
+/* A takeover is complete when the successor can confirm a write. */
+static int await_takeover(void *gateway, struct dsdn_error *)
 {
     struct dsdn_buffer response = {};
     char path[PATH_CAP];
     for (int i = 0; i < BUCKETS; i++) {
-        name_key(&story.keys[i], path);
-        (void)insist(gateway, "GET", path, &response);
+        (void)snprintf(path, sizeof path, "/bucket-%d/probe", i);
+        const unsigned status = insist(gateway, "PUT", path, &response);
+        SIM_CHECK(status == 200, "%s cannot be written: %u %.*s", path, status, (int)response.len,
+                  response.bytes);
     }
     dsdn_buffer_free(&response);
     return DSDN_OK;
@@ -190,6 +193,9 @@ static void load(void)
     for (size_t i = 0; i < CLIENTS; i++)
         story.writers[i] =
             process_status(process_start(story.clients, write_until_stopped, &story.keys[i * KEYS_EACH]));
+    const uint32_t quick_cnt = story.quick_cnt;
+    if (sim_chance(75))
+        SIM_AWAIT(story.quick_cnt > quick_cnt, 15 * MINUTE); /* the first writes wait for the log */
     for (uint64_t phases = sim_between(1, 3); phases; phases--) {
         const struct machine *node = any_node()->machine;
         machine_cut(story.gateway->machine, node, sim_chance(50));
@@ -218,7 +224,7 @@ static void take_over(struct s3_gateway *old, bool survives)
 {
     old->machine->celestia_cut = survives && sim_chance(70);
     struct s3_gateway *successor = start_gateway(true);
-    SIM_CHECK(!process_run(story.clients, await_service, successor, NULL), "the successor does not serve");
+    SIM_CHECK(!process_run(story.clients, await_takeover, successor, NULL), "the successor does not serve");
     story.is_replaced = true;
     if (survives) sim_run(20 * SECOND);
     old->machine->celestia_cut = false;
