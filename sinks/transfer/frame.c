@@ -22,8 +22,8 @@ const char *dsdn_frame_kind_name(uint8_t kind)
     case code: return #name;
         DSDN_FRAME_KINDS(X)
 #undef X
+    default: return "?";
     }
-    return "?";
 }
 
 const char *dsdn_status_name(uint32_t status)
@@ -33,8 +33,8 @@ const char *dsdn_status_name(uint32_t status)
     case code: return #name;
         DSDN_STATUS_LIST(X)
 #undef X
+    default: return "UNKNOWN";
     }
-    return "UNKNOWN";
 }
 
 const char *dsdn_status_text(uint32_t status)
@@ -44,8 +44,8 @@ const char *dsdn_status_text(uint32_t status)
     case code: return text;
         DSDN_STATUS_LIST(X)
 #undef X
+    default: return "it refused for a reason that this program does not know";
     }
-    return "it refused for a reason that this program does not know";
 }
 
 int dsdn_status_error(uint32_t status)
@@ -56,9 +56,9 @@ int dsdn_status_error(uint32_t status)
     case code: return DSDN_E_##error;
         DSDN_STATUS_LIST(X)
 #undef X
+    default: return DSDN_E_IO;
     }
 #undef DSDN_E_OK
-    return DSDN_E_IO;
 }
 
 enum dsdn_status dsdn_status_from(int error)
