@@ -10,6 +10,7 @@ seq 100000 >data/numbers.txt
 
 restic init
 restic backup data
+dsdn bucket flush # until this returns, the backup may be only on the gateway's disk
 
 restic restore latest --target restored
 diff -r data restored/data

@@ -1,0 +1,297 @@
+/* outgoing_lists.c: the files that an artifact, an image and a run send. */
+#include "client/deploy/outgoing.h"
+
+#include "client/deploy/layout.h"
+#include "client/deploy/project.h"
+#include "client/images/context.h"
+#include "client/local.h"
+#include "log/io.h"
+#include "sinks/patterns/private_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* ---- images ---- */
+
+/* A project's own layer has its files under their names. */
+static int check_source(struct outgoing *o, const char *root, const struct layer_file *file,
+                        struct dsdn_error *error)
+{
+    static const char app[] = LOCAL_APP_FOLDER "/";
+    char path[PATH_MAX], real[PATH_MAX];
+    if (strncmp(file->path, app, strlen(app)) != 0) return DSDN_OK; /* a helper of ours */
+    struct outgoing_file f = {.name = file->path + strlen(app), .content = file->content};
+    const size_t len = strlen(root);
+    f.is_named = client_path(root, f.name, path, NULL) || !realpath(path, real); /* a compiled program */
+    if (!f.is_named && strncmp(real, root, len) == 0 && real[len] == '/') f.other_name = real + len + 1;
+    return outgoing_file(o, &f, error);
+}
+
+static int check_copy(struct outgoing *o, const struct layer_file *file, bool has_local_packages,
+                      struct dsdn_error *error)
+{
+    const char *name;
+    const int rc = surroundings_trace(&o->around, file->path, &file->content, &name, error);
+    if (rc || (!name && !has_local_packages && layer_path_is_installed(file->path))) return rc;
+    return outgoing_file(o,
+                         &(struct outgoing_file){.name = name ? name : file->path,
+                                                 .other_name = name ? file->path : NULL,
+                                                 .content = file->content,
+                                                 .is_foreign = !name,
+                                                 .is_named = name && *name == '/'},
+                         error);
+}
+
+/* Packages from a registry cannot have the user's secrets, so their layer is read only if some are local.
+ * The last layer comes first, because it shows whether the project has archives of packages. */
+static int check_image(struct outgoing *o, const struct local_image *image, struct dsdn_error *error)
+{
+    static const char *const archives[] = {"*.tgz", "*.whl", "*.tar.gz", NULL};
+    char root[PATH_MAX] = "";
+    bool has_local_packages = image->local_packages.cnt;
+    if (*image->sources && !realpath(image->sources, root))
+        return dsdn_fail_errno(error, errno, "reading %.200s", image->sources);
+    int rc = DSDN_OK;
+    for (size_t i = image->layer_cnt; !rc && i-- > image->base_layer_cnt;) {
+        const bool is_source = *root && i + 1 == image->layer_cnt;
+        struct layer_files list;
+        if (*root && !is_source && !has_local_packages) break;
+        outgoing_set_layer(o, i);
+        rc = layer_files_open(&list, image->layers[i].path, error);
+        for (const struct layer_file *file = list.files; !rc && file < list.files + list.cnt; file++) {
+            has_local_packages |= is_source && context_matches(archives, file->path);
+            rc = is_source ? check_source(o, root, file, error)
+                           : check_copy(o, file, has_local_packages, error);
+        }
+        layer_files_close(&list);
+    }
+    return rc;
+}
+
+static bool is_inside(const char *path, const char *folder)
+{
+    char real[PATH_MAX];
+    const size_t len = folder && realpath(folder, real) ? strlen(real) : 0;
+    return len && strncmp(path, real, len) == 0 && (!path[len] || path[len] == '/');
+}
+
+/* `learned` is a folder whose files are known already, or NULL. */
+static int learn_packages(struct outgoing *o, const struct local_image *image, const char *learned,
+                          struct dsdn_error *error)
+{
+    int rc = image->local_packages.failed ? folder_no_memory(error) : DSDN_OK;
+    for (size_t i = 0; !rc && i < image->local_packages.cnt; i++) {
+        const char *folder = image->local_packages.items[i];
+        char prefix[PATH_MAX];
+        (void)snprintf(prefix, sizeof prefix, "%s/", folder);
+        if (!is_inside(folder, learned)) rc = surroundings_learn(&o->around, folder, prefix, true, error);
+    }
+    return rc;
+}
+
+/* ---- projects ---- */
+
+static int begin_project(struct outgoing *o, const struct project *p, enum outgoing_audience audience,
+                         struct dsdn_error *error)
+{
+    const struct word_list *allowed = &p->settings.words[SETTING_BUILD_FILES];
+    const struct exclusion_options options = {.built_in = (const char *const *)allowed->items,
+                                              .built_in_cnt = allowed->cnt};
+    *o = (struct outgoing){
+        .audience = audience, .is_built = p->is_built, .force = p->force, .around.client = p->client};
+    surroundings_enter(&o->around, p->dir);
+    const int rc = exclusions_open(&options, &o->around.allowed, error);
+    return rc ? rc : surroundings_learn(&o->around, p->dir, "", true, error);
+}
+
+static int check_artifact_file(struct outgoing *o, struct project *p, const struct source *source,
+                               struct dsdn_error *error)
+{
+    const char *program = p->module_file ? p->module_file : "the compiled program";
+    struct outgoing_file f = {
+        program, NULL, {program, p->program, -1, .size = p->program_len}, .is_named = true};
+    if (!source) return outgoing_file(o, &f, error);
+    if (!source->real) return DSDN_OK;
+    f = (struct outgoing_file){source->name, source->real, .content = {source->real, .size = source->size}};
+    int rc = sources_open(&p->sources, source, &f.content.fd, error);
+    if (rc) return rc;
+    rc = outgoing_file(o, &f, error);
+    close(f.content.fd);
+    return rc;
+}
+
+/* A list that has the home page has the whole site, as it does a build's output. */
+int outgoing_check_artifact(struct project *p, struct dsdn_error *error)
+{
+    const struct artifact_file *home = project_file(p, "index.html");
+    struct outgoing o;
+    int rc = begin_project(&o, p, p->intent.visibility == INTENT_PUBLIC ? OUTGOING_PUBLIC : OUTGOING_CHOSEN,
+                           error);
+    o.is_site = intent_compile(p->intent).site;
+    for (enum ignore_file list = 0; home && list < IGNORE_FILES; list++)
+        if (surroundings_listed(&o.around, list, home->source->name)) surroundings_drop_list(&o.around, list);
+    for (size_t i = 0; !rc && i < p->file_cnt; i++)
+        rc = check_artifact_file(&o, p, p->files[i].source, error);
+    return outgoing_end(&o, rc, error);
+}
+
+int outgoing_check_service(struct project *p, const struct local_image *image,
+                           struct outgoing_earlier earlier, struct dsdn_error *error)
+{
+    struct outgoing o;
+    int rc = begin_project(&o, p, OUTGOING_SERVICE, error);
+    o.earlier = earlier;
+    if (p->dockerfile) surroundings_drop_list(&o.around, IGNORE_DOCKER); /* the build has obeyed it */
+    if (!rc) rc = learn_packages(&o, image, p->dir, error);
+    return outgoing_end(&o, rc ? rc : check_image(&o, image, error), error);
+}
+
+/* ---- runs ---- */
+
+/* What is missing or is no regular file is left to the run: it reports the first, and a pipe can be read
+ * only once.  `dsdn run` therefore gives the bytes of a pipe. */
+static int check_path(struct outgoing *o, const char *path, const char *name, struct dsdn_error *error)
+{
+    char real[PATH_MAX];
+    struct stat st;
+    if (!path || stat(path, &st) || !S_ISREG(st.st_mode)) return DSDN_OK;
+    const struct outgoing_file f = {
+        name ? name : path,
+        realpath(path, real),
+        {path, .fd = open(path, O_RDONLY | O_CLOEXEC), .size = (uint64_t)st.st_size},
+        .is_named = !name};
+    if (f.content.fd < 0) return dsdn_fail_errno(error, errno, "reading %.200s", path);
+    const int rc = outgoing_file(o, &f, error);
+    close(f.content.fd);
+    return rc;
+}
+
+static int check_bytes(struct outgoing *o, const char *name, const void *bytes, size_t len,
+                       struct dsdn_error *error)
+{
+    const struct outgoing_file f = {name, NULL, {name, bytes, -1, .size = len}, .is_named = true};
+    return bytes ? outgoing_file(o, &f, error) : DSDN_OK;
+}
+
+/* As a word of a command, 64 hex digits are likelier to be a hash than a key, so only values are sought. */
+static int check_words(struct outgoing *o, const char *name, const char *const *words, size_t cnt,
+                       struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < cnt; i++) {
+        const struct file_content content = {name, (const uint8_t *)words[i], -1, .size = strlen(words[i])};
+        rc = outgoing_file(o, &(struct outgoing_file){name, NULL, content, .is_foreign = true}, error);
+    }
+    return rc;
+}
+
+static int check_command(struct outgoing *o, const struct dsdn_run_options *options, struct dsdn_error *error)
+{
+    int rc = check_bytes(o, "the input", options->input_bytes, options->input_len, error);
+    if (!rc) rc = check_words(o, "an argument", options->arguments, options->argument_cnt, error);
+    return rc ? rc : check_words(o, "a variable", options->environment, options->environment_cnt, error);
+}
+
+/* The run refuses these itself, and --force does not change that. */
+static bool is_never_sent(struct exclusions *private, const FTSENT *e, const char *name)
+{
+    enum { KEY_FILE_BYTES = 65 };
+    return exclusions_match(private, name) ||
+           (e->fts_statp->st_size == KEY_FILE_BYTES &&
+            context_matches((const char *[]){"key", "*.key", NULL}, e->fts_name));
+}
+
+static int check_folder(struct outgoing *o, const char *folder, struct dsdn_error *error)
+{
+    char root[PATH_MAX];
+    FTS *tree =
+        realpath(folder, root) ? fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL) : NULL;
+    struct exclusions *private = NULL;
+    int rc = tree ? private_files_open(folder, &private, error)
+                  : dsdn_fail_errno(error, errno, "reading %.200s", folder);
+    surroundings_enter(&o->around, folder);
+    for (FTSENT *e; !rc && (e = fts_read(tree));) {
+        const char *name = e->fts_path + strlen(root) + (e->fts_level && root[1]);
+        if (e->fts_info == FTS_D && e->fts_level && layout_has(e->fts_path, "pyvenv.cfg"))
+            (void)fts_set(tree, e, FTS_SKIP); /* a run leaves it out */
+        if (e->fts_info == FTS_F && !is_never_sent(private, e, name))
+            rc = check_path(o, e->fts_path, name, error);
+    }
+    exclusions_close(private);
+    if (tree) (void)fts_close(tree);
+    return rc;
+}
+
+static int learn_here(struct outgoing *o, struct dsdn_error *error)
+{
+    return access(".", R_OK) ? DSDN_OK : surroundings_learn(&o->around, ".", "", false, error);
+}
+
+static int learn_beside(struct outgoing *o, const char *file, struct dsdn_error *error)
+{
+    char folder[PATH_MAX];
+    if (!file || !realpath(file, folder) || dsdn_io_special(folder)) return DSDN_OK;
+    folder[layout_last_part(folder) - folder] = 0;
+    return surroundings_learn(&o->around, folder, folder, false, error);
+}
+
+static int check_run(struct outgoing *o, const struct outgoing_run *run, const struct word_list *folders,
+                     struct dsdn_error *error)
+{
+    const struct local_image *image = run->image;
+    const char *const files[] = {run->options->program, client_input_path(run->options->input),
+                                 run->options->store};
+    const size_t file_cnt = sizeof files / sizeof *files;
+    int rc = learn_here(o, error);
+    for (size_t i = 0; !rc && i < file_cnt; i++) rc = learn_beside(o, files[i], error);
+    for (size_t i = 0; !rc && i < folders->cnt; i++)
+        rc = surroundings_learn(&o->around, folders->items[i], "", false, error);
+    if (!rc && image) rc = learn_packages(o, image, NULL, error);
+
+    if (!rc) rc = check_command(o, run->options, error);
+    for (size_t i = image != NULL; !rc && i < file_cnt; i++) rc = check_path(o, files[i], NULL, error);
+    if (!rc && image && *image->sources) surroundings_enter(&o->around, image->sources);
+    if (!rc && image) rc = check_image(o, image, error);
+    for (size_t i = 0; !rc && i < folders->cnt; i++) rc = check_folder(o, folders->items[i], error);
+    return rc;
+}
+
+static void add_folder(struct word_list *folders, const char *option, size_t len)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    (void)snprintf(path, sizeof path, "%.*s", (int)len, option);
+    if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) word_list_add(folders, "%s", path);
+}
+
+int outgoing_check_run(const struct dsdn *client, const struct outgoing_run *run, struct dsdn_error *error)
+{
+    const struct dsdn_run_options *options = run->options;
+    struct word_list folders = {0};
+    struct outgoing o = {.audience = run->is_private ? OUTGOING_CHOSEN : OUTGOING_PUBLIC,
+                         .is_run = true,
+                         .force = run->force,
+                         .around.client = client};
+    for (size_t i = 0; i < options->folder_cnt; i++) {
+        const char *option = options->folders[i], *end = strstr(option, "::");
+        add_folder(&folders, option, end ? (size_t)(end - option) : strlen(option));
+    }
+    if (options->data) add_folder(&folders, options->data, strlen(options->data));
+    const int rc = folders.failed ? folder_no_memory(error) : check_run(&o, run, &folders, error);
+    word_list_free(&folders);
+    return outgoing_end(&o, rc, error);
+}
+
+/* ---- bases ---- */
+
+int outgoing_check_base(const struct dsdn *client, const struct local_image *image, bool force,
+                        struct dsdn_error *error)
+{
+    struct outgoing o = {
+        .audience = OUTGOING_PUBLIC, .is_base = true, .force = force, .around.client = client};
+    const int rc = learn_here(&o, error);
+    return outgoing_end(&o, rc ? rc : check_image(&o, image, error), error);
+}
