@@ -8,11 +8,11 @@ static_assert((int)HISTORY_TABLES == (int)DSDN_HISTORY_TABLES && HISTORY_MOVEMEN
 
 /* No table of a ledger can have such a name. */
 static const struct dsdn_history_table empty_tables[HISTORY_TABLES] = {
-    [HISTORY_EVENTS] = {.layout = {"dsdn_events",
-                                   "Every event since the genesis, with its fields and outcome."},
+    [HISTORY_EVENTS] = {.layout = {.name = "dsdn_events",
+                                   .doc = "Every event since the genesis, with its fields and outcome."},
                         .indexes = {"author, time", "type, time", "transaction_id"}},
     [HISTORY_MOVEMENTS] = {
-        .layout = {"dsdn_movements", "Every movement of value since the genesis, in order."},
+        .layout = {.name = "dsdn_movements", .doc = "Every movement of value since the genesis, in order."},
         .indexes = {"from_key, time", "to_key, time", "seq, bundle, event", "time"}}};
 
 static enum dsdn_history_type type_of(const struct field *f)
