@@ -1,13 +1,19 @@
 add_compile_options(${DSDN_UPPER_LAYER})
 
+# The check for secrets, with the two helpers that it shares with images.  It uses no other part of the client.
+file(GLOB outgoing_sources CONFIGURE_DEPENDS outgoing/*.c)
+add_library(dsdn_outgoing STATIC ${outgoing_sources} images/file_content.c images/words.c)
+target_link_libraries(dsdn_outgoing PUBLIC dsdn_build dsdn_sinks dsdn_views PRIVATE PkgConfig::SODIUM)
+
 # The client (dsdn.h).  `dsdn` and the simulator link it statically.
 file(GLOB sources CONFIGURE_DEPENDS *.c buckets/*.c files/*.c money/*.c operator/*.c work/*.c)
 list(FILTER sources EXCLUDE REGEX "/(subprocess|program_json)\\.c$")
 add_library(dsdn_client STATIC ${sources})
-target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
+target_link_libraries(dsdn_client PUBLIC dsdn_outgoing dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
 
 # Building images.  Unlike the client, it runs other programs and reads the environment.
 file(GLOB image_sources CONFIGURE_DEPENDS images/*.c)
+list(FILTER image_sources EXCLUDE REGEX "/(file_content|words)\\.c$")
 add_library(dsdn_images STATIC ${image_sources} subprocess.c program_json.c)
 target_link_libraries(dsdn_images PUBLIC dsdn_client PRIVATE PkgConfig::SODIUM)
 dsdn_embed(dsdn_images images/base.sh image_base_script)
@@ -30,7 +36,7 @@ target_link_libraries(dsdn_catalog PUBLIC dsdn_images dsdn_dev)
 # Folders in buckets, for `dsdn`.
 file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
 add_library(dsdn_folders STATIC ${folder_sources})
-target_link_libraries(dsdn_folders PUBLIC dsdn_build dsdn_sinks PRIVATE OpenSSL::Crypto)
+target_link_libraries(dsdn_folders PUBLIC dsdn_build dsdn_sinks dsdn_outgoing PRIVATE OpenSSL::Crypto)
 
 # Import from Arweave and export to it.
 file(GLOB arweave_sources CONFIGURE_DEPENDS arweave/*.c)

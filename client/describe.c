@@ -140,6 +140,7 @@ void client_describe_file_status(struct dsdn_text *t, const struct dsdn_file_sta
         dsdn_text_null(t);
     }
     if (!verified) return;
+    client_describe_bool(t, "sampled", true);
     dsdn_text_member_u64(t, "challenged", status->challenged);
     dsdn_text_member_u64(t, "passed", status->passed);
     dsdn_text_member_u64(t, "copies_verified", status->verified);
@@ -187,7 +188,7 @@ void client_describe_bucket(struct dsdn_text *t, const struct bucket *bucket)
     dsdn_text_member_string(t, "cipher", client_bucket_cipher(b));
     dsdn_text_member_u64(t, "copies", b->copies);
     dsdn_text_member_u64(t, "keep_ms", b->keep_ms);
-    dsdn_text_member_u64(t, "format", b->format1 ? 1 : 2);
+    dsdn_text_member_u64(t, "format", bucket_format(b));
     describe_features(t, &b->features);
     client_describe_time(t, "created_ms", b->created_ms);
     client_describe_name(t, "writer", *b->writer.name ? b->writer.name : NULL);

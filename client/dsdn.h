@@ -127,6 +127,7 @@ struct dsdn_put_options {
     const char *cipher; /* "xchacha20-poly1305", the default, or "aes-256-gcm" */
     uint64_t lock_s;    /* not 0: once the file is stored, it is locked for so many seconds, as by dsdn_lock_file */
     const char *tier;   /* "gold", "silver" or "bronze": a service tier, which sets the default and the least redundancy */
+    bool allow_secrets; /* publish also what the check for secrets would refuse (docs/reference/deploy.md#secrets) */
 };
 
 /* dsdn_put_file returns once the log records every replica.  Repeating a call that failed resumes the upload; repeating one
@@ -319,6 +320,7 @@ struct dsdn_run_options {
     const char *seed; /* any text; the random bytes depend only on it */
     uint64_t start_s; /* where the program's clock starts, in seconds since 1970; default 2026-01-01 */
     size_t reserve_mb; /* of the program's 64 MiB, for /tmp and the names of files; default 4 */
+    bool allow_secrets; /* submit also what the check for secrets would refuse (docs/reference/deploy.md#secrets) */
 };
 
 /* dsdn_run_workload uploads the files and returns once the workload is in the log.  If it fails and `workload` is not all zeros,

@@ -158,6 +158,7 @@ struct copies {
     uint32_t unreadable;   /* chunks whose live replicas are all unreachable */
     bool unreachable;      /* some live replica is */
     bool assigned;         /* a node has been assigned another replica */
+    bool is_denied;        /* the node of a live replica says that it lacks it */
     uint32_t data, parity; /* pieces of the last stripe */
     uint32_t wanted;       /* copies that the chunk with the fewest should have */
     struct durability durability;
@@ -193,6 +194,7 @@ static uint32_t count_replicas(const struct asking *a, uint32_t k, struct copies
     for (uint32_t i = 0; i < cnt; i++) {
         uint8_t state = observed_state(a, k, nodes[i]);
         c->assigned |= state == DSDN_REPLICA_ASSIGNED;
+        c->is_denied |= state != replica_state(s, k, nodes[i]);
         live += state == DSDN_REPLICA_LIVE;
         if (state != DSDN_REPLICA_LIVE || is_unreachable(a, nodes[i])) continue;
         reachable++;
@@ -368,7 +370,7 @@ static int report_verified(struct asking *a, uint32_t chunks, struct dsdn_error 
     a->status.verified = least;
     if (a->status.passed < a->status.challenged)
         return dsdn_fail(error, DSDN_E_PROOF,
-                         "%u of %u replicas failed the check; the coordinator replaces replicas that keep failing its "
+                         "%u of %u replicas failed the check of a sample; the coordinator replaces replicas that keep failing its "
                          "own checks, if a good copy and a spare node exist",
                          a->status.challenged - a->status.passed, a->status.challenged);
     return least ? DSDN_OK : dsdn_fail(error, DSDN_E_INCOMPLETE, "a chunk of the file has no live replica; see `dsdn status`");
@@ -434,7 +436,7 @@ int client_chunks_health(struct dsdn *client, const struct chunk_list *list, str
     for (uint32_t i = 0; !rc && i < list->cnt;) {
         struct copies c = {.least = UINT32_MAX};
         for (uint32_t slots = count_chunk(&a, chunk_row(&a, i), &c); slots && i < list->cnt; slots--)
-            (*health)[i++] = (struct chunk_health){c.least, c.wanted};
+            (*health)[i++] = (struct chunk_health){c.least, c.wanted, c.is_denied};
     }
     free(a.holders);
     return rc ? rc : light_check(&client->follower, error);

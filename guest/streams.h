@@ -24,7 +24,7 @@ enum dsdn_guest_stream {
      * guest of 0.2.0 leaves it empty, and keeps /data in memory.  A guest that keeps written files refuses this
      * stream once a command has run. */
     DSDN_GUEST_STREAM_RESTORE,
-    /* Host: START, or FULL for everything.  Guest: the changes since the last restore or acknowledged save,
+    /* Host: START, FULL for everything, or WAITING for what a power cut would leave, which freezes nothing.  Guest: the changes since the last restore or acknowledged save,
      * and END.  The host acknowledges with END, and the guest closes.  That END may have the u64 ID of the new
      * state, and a byte that says whether the disk should remember it for a RESUME.  The program is frozen only
      * while the guest finds the changes, not while it sends them.  One at a time.
@@ -34,7 +34,12 @@ enum dsdn_guest_stream {
     DSDN_GUEST_STREAM_SAVE,
     /* Opened by the guest: the raw bytes of one connection to HTTP_PROXY.  For a connection to another host,
      * the guest sends a CONNECT and takes the response. */
-    DSDN_GUEST_STREAM_OUTBOUND
+    DSDN_GUEST_STREAM_OUTBOUND,
+    /* While this is open, a sync in /data holds back all later output of the guest, except that of saves.  Guest:
+     * STARTED, and then WAITING whenever it holds some.  The host answers each WAITING with END, which lets that
+     * output go and settles the syncs before it, or with PASS, which settles none.  Its RESUME counts as a sync.
+     * A guest without a disk refuses this stream, as does one of 0.5.0.  Closing it ends the guest. */
+    DSDN_GUEST_STREAM_GATE
 };
 
 /* A record is a u8 type, a u32 length and that many bytes.  Integers are little-endian, and texts have no
@@ -58,7 +63,9 @@ enum dsdn_guest_record {
     DSDN_GUEST_RECORD_BLOCK,   /* u32 index, then DSDN_GUEST_BLOCK bytes, or the rest of the file */
     DSDN_GUEST_RECORD_END,
     DSDN_GUEST_RECORD_RESUME,
-    DSDN_GUEST_RECORD_KEEPING /* in place of END on a RESTORE stream, from a guest that obeys DSDN_KEEP */
+    DSDN_GUEST_RECORD_KEEPING, /* in place of END on a RESTORE stream, from a guest that obeys DSDN_KEEP */
+    DSDN_GUEST_RECORD_WAITING,
+    DSDN_GUEST_RECORD_PASS
 };
 
 #define DSDN_GUEST_RECORD_HEAD 5u

@@ -26,6 +26,7 @@ struct connection {
     struct certificate *certificate; /* NULL: no TLS */
     uv_poll_t *waiting;              /* for the client's next step of the handshake; NULL: not suspended for that */
     bool in_handshake;
+    enum { CALLER_UNKNOWN, CALLER_DIRECT, CALLER_OTHER } caller; /* net/caller.h is asked once */
     enum phase phase;
     uint64_t since_ms; /* of this phase, on the loop's clock */
     uint64_t left_ms;  /* its client had closed its side by then; 0: not seen */

@@ -1,6 +1,7 @@
 /* request.c: a request from its head to the end of its answer. */
 #include "log/text/paths.h"
 #include "net/address.h"
+#include "net/caller.h"
 #include "net/expendable.h"
 #include "net/forwarded.h"
 #include "net/networks.h"
@@ -157,15 +158,35 @@ static bool is_on_behalf(const struct dsdn_request *r)
     return false;
 }
 
+static int socket_of(const struct connection *c)
+{
+    const union MHD_ConnectionInfo *info = MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_CONNECTION_FD);
+    return info ? info->connect_fd : -1;
+}
+
+/* A server at one address of this host cannot be reached over loopback: its own host connects from that address. */
+static bool is_from_this_host(const struct request *r)
+{
+    struct sockaddr_storage name = {0};
+    uint8_t reached[16];
+    (void)getsockname(socket_of(r->connection), (struct sockaddr *)&name, &(socklen_t){sizeof name});
+    dsdn_address_of((const struct sockaddr *)&name, reached);
+    const bool is_own = memcmp(r->address, r->open.server->address, 16) == 0 || memcmp(r->address, reached, 16) == 0;
+    return (is_own && !networks_contain("::", r->address)) || networks_contain("127.0.0.0/8,::1", r->address);
+}
+
+/* A listed network may contain this host, and so its proxy.  Only listing loopback vouches for that. */
 bool dsdn_request_is_admin(const struct dsdn_request *r)
 {
+    static const uint8_t loopback[16] = {[10] = 0xff, 0xff, 127, 0, 0, 1};
     const char *others = r->server->options.admin_from;
-    const uint8_t *client = of(r)->address;
+    struct connection *c = of(r)->connection;
     if (others && strcmp(others, "any") == 0) return true;
     if (is_on_behalf(r)) return false;
-    /* A server at one address of this host cannot be reached over loopback: its own host connects from that address. */
-    bool own = memcmp(client, r->server->address, 16) == 0 && !networks_contain("::", client);
-    return own || networks_contain("127.0.0.0/8,::1", client) || (others && networks_contain(others, client));
+    if (!is_from_this_host(of(r))) return others && networks_contain(others, of(r)->address);
+    if (others && networks_contain(others, loopback)) return true;
+    if (c->caller == CALLER_UNKNOWN) c->caller = caller_is_direct(socket_of(c)) ? CALLER_DIRECT : CALLER_OTHER;
+    return c->caller == CALLER_DIRECT;
 }
 
 bool dsdn_request_is_https(const struct dsdn_request *r)
@@ -272,7 +293,7 @@ static void choose_route(struct request *r, const struct dsdn_route *routes)
     envelope_check(r);
     check_token(r);
     if (r->route && r->route->admin && !dsdn_request_is_admin(&r->open))
-        request_refuse(r, 403, "NOT_LOCAL", "this route answers only direct requests from the server's own host; see --admin-from");
+        request_refuse(r, 403, "NOT_LOCAL", "this route answers only root or the server's user, on its host and through no proxy; see --admin-from");
     const char *announced = dsdn_request_header(&r->open, "Content-Length");
     if (r->route && !r->route->cut && announced && r->route->body_max &&
         strtoull(announced, NULL, 10) > r->route->body_max)

@@ -33,6 +33,7 @@ DSDN_RULE_SINCE(7, ceremonies_can_be_early)
 /* ---- book ---- */
 
 DSDN_RULE_SINCE(7, contracts_can_renew)
+DSDN_RULE_SINCE(8, renewals_name_operators)
 
 /* ---- duty ---- */
 

@@ -195,7 +195,9 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     [ -z "${DSDN_PROTOCOL:-}" ] || set -- "$@" --protocol "$DSDN_PROTOCOL"
     for k in ${DSDN_VALIDATOR:-}; do set -- "$@" --validator "$k"; done
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done
-    for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
+    for k in $(seq "$operators"); do # the network recommends its own operators for services
+        set -- "$@" --account "$(account "$(operator "$k")")" --operator "$("$bin/dsdn" key "$dev/$(operator "$k")/key")"
+    done
     for k in $(seq $nodes); do [ "${DSDN_FUND_NODES:-0}" = 0 ] || set -- "$@" --account "$(account "node-$k")"; done
     "$bin/dsdn-coordinator" init --network dev --chain-id "$chain_id" -o "$dev/genesis.json" --feature-level 2 \
         --account "$(account user)" "${economy[@]}" \

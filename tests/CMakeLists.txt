@@ -261,7 +261,7 @@ set(threaded test_hash_thread test_hosting_admission test_hosting_data test_host
              test_mux_link test_volume test_carrier test_carrier_limits test_celestia_client test_celestia_hostile test_certified_log test_checkpoint test_chunks test_chunks_index test_crash_replay
              test_dashboard_reader test_engine_properties test_fixture_statements test_join_fetch test_join_links test_lines test_outage_span test_packs test_reexecute test_takeover test_tree
              test_s3_api test_s3_stored test_sdk_handle test_wasm_run test_workers test_deploy_runs test_channel test_engine_threads test_s3_answers test_nats_stream
-             test_follow_ahead test_ledger_calls test_replay_groups test_s3_screen test_s3_access test_s3_encryption test_s3_post test_s3_versions test_sign test_spool_mirror)
+             test_follow_ahead test_ledger_calls test_replay_groups test_s3_screen test_s3_access test_s3_encryption test_s3_post test_s3_versions test_sign)
 add_custom_target(threaded)
 add_dependencies(threaded ${threaded})
 set_property(TEST ${threaded} APPEND PROPERTY LABELS threads)

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { COLUMNS_MAX = 11, CELL_LEN = 96, ID_DIGITS = 12 };
+enum { COLUMNS_MAX = 13, CELL_LEN = 96, ID_DIGITS = 12 };
 
 enum cell_type { CELL_ID, CELL_STATE, CELL_TEXT, CELL_CLASS, CELL_FLAG, CELL_DATE, CELL_COUNT, CELL_TOKENS, CELL_PERCENT }; /* from CELL_COUNT on, aligned right */
 
@@ -49,7 +49,8 @@ static struct layout layout_of(const struct report *r, enum market_list list)
                              {TR(r, "reputation"), CELL_COUNT, "reputation", NULL}, {TR(r, "success"), CELL_PERCENT, "success_bps", NULL},
                              {TR(r, "results"), CELL_COUNT, "results", NULL}, {TR(r, "on time"), CELL_COUNT, "timely", NULL},
                              {TR(r, "attestation"), CELL_COUNT, "attestation", "score"}, {"MFLOP/s", CELL_COUNT, "attestation", "mflops"},
-                             {TR(r, "eligible"), CELL_FLAG, "eligible", NULL}, {TR(r, "name"), CELL_TEXT, "name", NULL}}},
+                             {TR(r, "eligible"), CELL_FLAG, "eligible", NULL}, {TR(r, "operator"), CELL_ID, "operator", NULL},
+                             {TR(r, "recommended"), CELL_FLAG, "recommended", NULL}, {TR(r, "name"), CELL_TEXT, "name", NULL}}},
         [MARKET_MODELS] = {TR(r, "There are no such models."),
                            TR(r, "Royalties are NUSA for one run.  Anybody can publish any name, so check the publisher."),
                            {{"ID", CELL_ID, "id", NULL}, {TR(r, "publisher"), CELL_ID, "publisher", NULL}, {TR(r, "royalty"), CELL_TOKENS, "royalty", NULL},

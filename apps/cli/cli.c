@@ -269,7 +269,7 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
 
 /* The clients and the log output read these from the environment themselves, so a file has to pass them on. */
 static const char *const client_variables[] = {"DA_AUTH_TOKEN", "DA_TIMEOUT_MS", "DA_RETRY_COUNT",
-                                               "DA_RETRY_DELAY_MS", "DA_AVAIL_RPC_URL", "DSDN_IDS", "RUST_LOG", NULL};
+                                               "DA_RETRY_DELAY_MS", "DA_ALLOW_PLAIN_HTTP", "DA_AVAIL_RPC_URL", "DSDN_IDS", "RUST_LOG", NULL};
 
 static int export_client_variables(const struct parse *p, const struct env_file *file)
 {

@@ -99,7 +99,8 @@ void daemon_announce(const char *line);
     {"admin-from", 0, CLI_TEXT, "NETWORKS", HOST_AT(admin_from), 0, 0, commands, "DSDN_ADMIN_FROM", NULL, \
      "who may use the administrative routes besides this host: ADDRESS[/BITS],... or any\n" \
      "These routes change something without needing a signature; a node's are /scrub, /collect and " \
-     "/errors/retry. An example of a list is 10.0.0.0/8,192.0.2.7.", NULL}
+     "/errors/retry. On this host, only root and the daemon's user may use them, and not through a proxy, " \
+     "unless the list has 127.0.0.1. An example of a list is 10.0.0.0/8,192.0.2.7.", NULL}
 #define DAEMON_FEED(commands) \
     {"feed", 0, CLI_TEXT, "URL", HOST_AT(feed), 0, 0, commands, NULL, NULL, \
      "also publish the event feed at tcp://HOST:PORT or ws://HOST:PORT, without authentication\n" \

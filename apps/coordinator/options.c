@@ -187,6 +187,11 @@ static bool read_founder(void *self, const char *t)
     return add_key(&network_of(self)->founders, GENESIS_KEYS_MAX, t);
 }
 
+static bool read_operator(void *self, const char *t)
+{
+    return add_key(&network_of(self)->operators, GENESIS_KEYS_MAX, t);
+}
+
 static struct approver_options *approvers_of(void *self)
 {
     return &network_of(self)->approvers;
@@ -444,6 +449,8 @@ static const struct cli_option options[] = {
     {"validator", 0, CLI_READS, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of a member of the quorum, which certifies batches while Celestia is unavailable; repeat for each member",
      read_validator},
+    {"operator", 0, CLI_READS, "KEY", 0, 0, 0, INIT, NULL, NULL,
+     "public key of an operator that the network recommends for services; repeat for each", read_operator},
     {"emergency", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of the emergency store, which certifies batches if the quorum cannot", read_emergency},
     {"seed", 0, CLI_NUMBER, "N", AT(sample.seed), 0, INT64_MAX, SAMPLE, NULL, NULL,

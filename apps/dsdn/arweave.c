@@ -264,6 +264,7 @@ static int command_export(const struct options *o, const char *source, struct ds
     struct arweave_server server = {.client = NULL};
     struct arweave_export x = {.server = &server,
                                .allow_private = own.allow_private,
+                               .allow_secrets = o->allow_secrets,
                                .keep_tags = own.keep_tags,
                                .pay_again = own.pay_again,
                                .lock = -1};
@@ -324,7 +325,7 @@ static const struct cli_option arweave_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope arweave_scopes[] = {
-    {.options = "--wallet --max-price --tag --keep-tags --allow-private --pay-again --yes",
+    {.options = "--wallet --max-price --tag --keep-tags --allow-private --allow-secrets --pay-again --yes",
      .only_with = "export"},
     {.options = "--gas-price --public --force --raw --unverified --copies --days", .only_with = "import"},
     {.options = NULL}};
@@ -338,7 +339,7 @@ const struct cli_command arweave_command = {
     .doc =
         "`import` verifies a file or a folder from Arweave, and stores it.  `export` publishes one there and prints its ID.  That costs\n"
         "AR and cannot be undone, so it shows the price and asks.  Run either again to resume it; an export does not pay twice.",
-    .options = {arweave_options, dry_run_option, yes_option, copies_option, days_option, space_option,
+    .options = {arweave_options, allow_secrets_option, dry_run_option, yes_option, copies_option, days_option, space_option,
                 PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = arweave_scopes,
     .own = &own,

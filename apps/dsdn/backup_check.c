@@ -56,7 +56,12 @@ void visit_check_tell(const struct visit_check *c)
     }
     dsdn_text_member_u64(answer_details(), "sampled_packs", check->sampled_packs);
     dsdn_text_member_u64(answer_details(), "restored_files", check->restored_files);
+    if (check->sampled_packs)
+        agent_info(
+            a, spoken("read a sample from one copy of %s; `dsdn bucket verify --read-data` reads every copy"),
+            TR_COUNTED(a, check->sampled_packs, "pack", "packs"));
     if (check->restored_files)
-        agent_info(a, spoken("restored %s as a test"), TR_COUNTED(a, check->restored_files, "file", "files"));
+        agent_info(a, spoken("restored %s as a sample"),
+                   TR_COUNTED(a, check->restored_files, "file", "files"));
     if (check->has_saved) agent_info(a, "%s", spoken("your account now has the standard for later checks"));
 }

@@ -1,6 +1,7 @@
 /* bucket.c: the command `bucket`. */
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/recover.h"
+#include "apps/dsdn/verify.h"
 #include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/bucket_settings.h"
@@ -22,7 +23,7 @@
 /* Options that only this file reads. */
 static struct {
     const char *endpoint;
-    bool deleted;
+    bool deleted, restarts, accepts_loss;
     struct recover_flags recover;
 } own;
 
@@ -54,10 +55,10 @@ static int configure(struct call *c, unsigned which, struct dsdn_error *error)
 }
 
 /* lenient: a writer that cannot be asked is only a warning. */
-static int flush_writers(struct call *c, bool lenient, struct dsdn_error *error)
+static int flush_writers(struct call *c, bool lenient, bool takes_over, struct dsdn_error *error)
 {
     const struct writers_query query = {*c->settings.name ? c->settings.name : NULL, own.endpoint,
-                                        true, lenient, .variable = getenv};
+                                        true, lenient, .variable = getenv, .takes_over = takes_over};
     return client_space_ask_writers(c->space, &query, NULL, error);
 }
 
@@ -178,7 +179,7 @@ static int remove_reader(struct call *c, struct dsdn_error *error)
 static int take_over(struct call *c, struct dsdn_error *error)
 {
     c->settings.writer = c->space->writer;
-    int rc = flush_writers(c, true, error);
+    int rc = flush_writers(c, true, true, error);
     return rc ? rc : configure(c, BUCKET_SET_WRITER, error);
 }
 
@@ -188,7 +189,7 @@ static int release(struct call *c, struct dsdn_error *error)
     if (!memcmp(writer->id, c->settings.writer.id, sizeof writer->id)) return client_space_flush(c->space, error);
     if (memcmp(writer->id, c->space->writer.id, sizeof writer->id) != 0 && !c->options->force)
         return dsdn_fail(error, DSDN_E_LOCKED, "the gateway on %s writes to bucket %s; release it there, or use --force", writer->name, c->settings.name);
-    int rc = flush_writers(c, true, error);
+    int rc = flush_writers(c, true, true, error);
     return rc ? rc : configure(c, BUCKET_SET_WRITER, error);
 }
 
@@ -268,7 +269,7 @@ static int flush(struct call *c, struct dsdn_error *error)
 {
     int rc = client_space_flush(c->space, error);
     if (!rc) rc = client_space_renew(c->space, error);
-    if (!rc) rc = flush_writers(c, c->options->force, error);
+    if (!rc) rc = flush_writers(c, c->options->force, false, error);
     if (!rc) rc = client_space_seal(c->space, true, error);
     if (!rc && *c->settings.name)
         CLIENT_SPACE_AWAIT(rc, c->space, error,
@@ -416,7 +417,8 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
         return dsdn_fail(error, DSDN_E_USAGE, "`dsdn bucket snapshot create NAME SNAPSHOT --lock 30d` locks what a bucket has, and "
                                               "`dsdn bucket set NAME --lock 30d` each new version");
     if (is_restore_action(arguments->items[0])) return command_bucket_restore(options, arguments, error);
-    if (c.options->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "--dry-run is for `bucket restore` and `bucket undelete`");
+    if (!strcmp(arguments->items[0], "verify")) return command_bucket_verify(options, own.restarts, arguments, error);
+    if (c.options->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "--dry-run is for `bucket restore`, `bucket undelete` and `bucket verify`");
     if (!strcmp(arguments->items[0], "recover")) return command_bucket_recover(options, &own.recover, arguments, error);
     if (!strcmp(arguments->items[0], "locks")) return command_bucket_locks(options, arguments, error);
     if (is_history_action(arguments->items[0])) return command_bucket_history(options, arguments, error);
@@ -427,6 +429,7 @@ static int command_bucket(void *options, const struct cli_arguments *arguments, 
     const struct client_space_options how = {.number = c.options->space,
                                              .writes = action->writes,
                                              .only_flushes = action->run == flush,
+                                             .accepts_loss = own.accepts_loss,
                                              .days = (uint32_t)c.options->days,
                                              .with_deleted = own.deleted};
     rc = session_open(&c.session, c.options, error);
@@ -455,13 +458,16 @@ static const struct cli_option bucket_options[] = {
      .doc = "delete files, versions and snapshots; shorten the history; release or flush without the bucket's writer"},
     {"endpoint", 0, CLI_TEXT, "URL", CLI_OWN(own, endpoint),
      .doc = "also ask the S3 gateway at this URL, now and from now on"},
+    {"accept-loss", 0, CLI_FLAG, NULL, CLI_OWN(own, accepts_loss),
+     .doc = "take-over, release: give up a gateway's last writes if too few of their nodes answer"},
     {"deleted", 0, CLI_FLAG, NULL, CLI_OWN(own, deleted),
      .doc = "list: the deleted buckets that can still be restored"},
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "restore: delete the files that did not exist then"},
-    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), .doc = "restore, undelete: print what would be restored, and change nothing"},
-    {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "verify: read every file from the nodes"},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), .doc = "restore, undelete: print what would be restored, and change nothing; verify: only state the price"},
+    {"read-data", 0, CLI_FLAG, NULL, AT(read_data), .doc = "verify: read every copy and every file from the nodes, and write a report"},
+    {"restart", 0, CLI_FLAG, NULL, CLI_OWN(own, restarts), .doc = "verify: begin anew, and do not resume an unfinished check"},
     {"before", 0, CLI_TEXT, "TIME", CLI_OWN(own, recover.before), .doc = "recover: trust only the seals from before this time, or `now`"},
-    {"output", 'o', CLI_TEXT, "PLACE", AT(output), .words = "FILE", .doc = "recover: write to this folder or dsdn://BUCKET"},
+    {"output", 'o', CLI_TEXT, "PLACE", AT(output), .words = "FILE", .doc = "recover: write to this folder or dsdn://BUCKET; verify: the folder for the report"},
     {"from-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, recover.from_key), .words = "FILE", .doc = "recover: read a bucket of this key"},
     {"versions", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.versions), .doc = "recover: include every sealed version"},
     {"serve", 0, CLI_FLAG, NULL, CLI_OWN(own, recover.serves), .doc = "recover: serve it read-only over S3, on this machine"},
@@ -476,12 +482,13 @@ static const struct cli_scope bucket_scopes[] = {
     {.options = "--lock", .only_with = "create set snapshot"},
     {.options = "--force", .only_with = "create set flush delete release recover"},
     {.options = "--endpoint", .only_with = "flush status take-over release"},
-    {.options = "--before --output --from-key --versions --list --serve --node", .only_with = "recover"},
+    {.options = "--before --from-key --versions --list --serve --node", .only_with = "recover"},
+    {.options = "--accept-loss", .only_with = "take-over release"},
     {.options = "--deleted", .only_with = "list"},
     {.options = "--at", .only_with = "restore undelete verify recover"},
     {.options = "--delete", .only_with = "restore"},
-    {.options = "--read-data --no-ignore", .only_with = "verify"},
-    {.options = "--exclude --exclude-from", .only_with = "verify recover"},
+    {.options = "--read-data --restart --no-ignore", .only_with = "verify"},
+    {.options = "--exclude --exclude-from --output", .only_with = "verify recover"},
     {.options = "--yes", .only_with = "snapshot"},
     {.options = "--days --gas-price", .not_with = "list status locks history verify"},
     {.options = "--days", .not_with = "fund"},
@@ -502,7 +509,7 @@ const struct cli_command bucket_command = {
              "bucket withdraw TOKENS|all\n"
              "bucket restore NAME [PREFIX] --at WHEN [--delete] [--dry-run]\n"
              "bucket undelete NAME [--at WHEN]\n"
-             "bucket verify NAME[/PREFIX] [--read-data | FOLDER] [--at WHEN]\n"
+             "bucket verify NAME[/PREFIX] [--read-data | FOLDER] [--at WHEN] [-o REPORTS] [--dry-run | --restart]\n"
              "bucket history|locks|compact|purge NAME\n"
              "bucket snapshot create|delete|list NAME [SNAPSHOT] [--lock DURATION]\n"
              "bucket recover [NAME --list | NAME --before TIME -o PLACE]",
@@ -520,7 +527,7 @@ const struct cli_command bucket_command = {
            "  history           list the commits that --at can read\n"
            "  snapshot          keep the current state under a name\n"
            "  restore           bring back an earlier state of a bucket, folder or file; this can be undone\n"
-           "  verify            check all commits; with --read-data or a FOLDER to compare, also every file\n"
+           "  verify            check all commits; with --read-data or a FOLDER to compare, also every copy and file\n"
            "Locks:\n"
            "  locks             show anyone what the log holds locked\n"
            "  recover           read locked data back, even after the theft of the key\n"

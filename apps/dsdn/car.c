@@ -20,7 +20,7 @@ static int command_car(void *options, const struct cli_arguments *arguments, str
     bool imports = !strcmp(arguments->items[0], "import");
     if (imports ? arguments->cnt != 3 : strcmp(arguments->items[0], "export") != 0 || arguments->cnt != 2)
         return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn car import FILE|- dsdn://BUCKET[/PREFIX], or dsdn car export dsdn://BUCKET[/PREFIX] [-o FILE]");
-    const struct car_job job = {arguments->items[arguments->cnt - 1], imports ? arguments->items[1] : o->output, o->force, print_root};
+    const struct car_job job = {arguments->items[arguments->cnt - 1], imports ? arguments->items[1] : o->output, o->force, print_root, o->allow_secrets};
     struct folder_address address;
     struct bucket_settings settings;
     struct session session;
@@ -56,6 +56,7 @@ static const struct cli_option car_options[] = {
 
 static const struct cli_scope car_scopes[] = {
     {.options = "--output", .only_with = "export"},
+    {.options = "--allow-secrets", .only_with = "--public"},
     {.options = "--gas-price --public --days", .only_with = "import"},
     {.options = NULL}};
 
@@ -67,7 +68,7 @@ const struct cli_command car_command = {
              "car export dsdn://BUCKET[/PREFIX] [-o FILE] [--force]",
     .doc = "Stores the blocks of a CAR file (IPFS) in a bucket, each under its CID, and prints the roots.  `export` writes the same CARv1\n"
            "again, byte for byte.  Both check every block.  A missing bucket is created as a private one.",
-    .options = {car_options, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {car_options, allow_secrets_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = car_scopes,
     .run = command_car,
 };

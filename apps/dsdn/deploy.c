@@ -20,11 +20,18 @@ static struct {
     struct cli_list on;
 } own;
 
+static bool ask(void *self, const char *question)
+{
+    session_clear_line(self);
+    (void)fprintf(stderr, "%s [y/N] ", question);
+    return cli_agrees();
+}
+
 struct deploy_options options_for_deploy(struct session *s, const char *name)
 {
     const struct options *o = s->options;
     return (struct deploy_options){.name = name, .gateway = o->ingress, .space = o->space, .days = (uint32_t)o->days, .is_public = o->is_public,
-                                   .force = o->force, .refresh = o->image.refresh, .self = s};
+                                   .force = o->force, .refresh = o->image.refresh, .self = s, .ask = cli_can_ask() ? ask : NULL};
 }
 
 /* ---- status and logs ---- */
@@ -356,8 +363,10 @@ static const struct cli_option deploy_options[] = {
     {.name = NULL}};
 
 static const struct cli_option node_options[] = {
-    {"on", 0, CLI_LIST, "NODE", CLI_OWN(own, on), .doc = "a node that may run, and so read, a service or a private program; or `any`"},
-    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "accept those nodes without a question"},
+    {"on", 0, CLI_LIST, "NODE", CLI_OWN(own, on),
+     .doc = "a node that may run, and so read, a service or a private program; or `any`\n"
+            "A service also takes an operator, `recommended` or `accepted`; the default is the last two."},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "accept the nodes of a private program without a question"},
     {.name = NULL}};
 
 static const struct cli_option open_options[] = {
@@ -366,12 +375,13 @@ static const struct cli_option open_options[] = {
     {.name = NULL}};
 
 static const struct cli_option exec_options[] = {
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "publish the input and the arguments although they seem to hold secrets"},
     {"input", 0, CLI_TEXT, "FILE", AT(work_input), .words = "FILE",
      .doc = "the program's standard input (default: the deployed one)"},
     {.name = NULL}};
 
 static const struct cli_scope deploy_scopes[] = {
-    {.options = "--public --name --refresh --on --yes", .not_with = "--rollback"},
+    {.options = "--public --name --refresh --yes", .not_with = "--rollback"},
     {.options = NULL}};
 
 const struct cli_command deploy_command = {

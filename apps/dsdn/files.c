@@ -1,4 +1,5 @@
 /* files.c: `upload`, `put`, `get`, `list` and `delete`. */
+#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/versions.h"
 
@@ -43,7 +44,8 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                                      .copies = (uint32_t)o->copies,
                                      .days = (uint32_t)o->days,
                                      .cipher = o->cipher,
-                                     .tier = o->tier};
+                                     .tier = o->tier,
+                                     .allow_secrets = o->allow_secrets};
     if (o->erasure) rc = client_erasure_parse(o->erasure, put, error);
     if (!rc) rc = client_quote_tier(put, error);
     if (!rc && o->lock) rc = client_lock_parse(o->lock, &put->lock_s, error);
@@ -174,6 +176,18 @@ static int check_sources(const struct options *o, const char *const *paths, uint
     return has_folder || !excludes_given(o) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
 }
 
+/* Each upload checks its own files, but a secret in the last argument must stop the first too. */
+static int check_secrets(const struct options *o, const char *const *paths, uint32_t cnt, struct dsdn_error *error)
+{
+    const struct folder_options how = {
+        .no_ignore = o->no_ignore, .exclude_from = o->exclude_from, .excludes = o->excludes.items, .exclude_cnt = o->excludes.cnt};
+    struct dsdn_options client;
+    struct session s;
+    if (!o->is_public || o->allow_secrets || (cnt < 2 && (!o->dry_run || is_folder(*paths)))) return DSDN_OK;
+    const int rc = session_options(&s, o, &client, error);
+    return rc ? rc : folder_check_secrets(&client, &how, paths, cnt, error);
+}
+
 static int command_upload(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     enum { FEW_FILES = 4 };
@@ -188,12 +202,16 @@ static int command_upload(void *options, const struct cli_arguments *arguments, 
     if (rc || to_bucket) return rc ? rc : upload_to_bucket(o, paths, cnt, last, error);
     if (cnt > FEW_FILES && !o->quiet)
         fprintf(stderr, "%s\n", spoken("these are stored one by one; with dsdn://BUCKET as the last argument, all go at once and cost less"));
+    static const char *kept[CLI_ARGUMENTS_MAX];
+    uint32_t kept_cnt = 0;
     for (uint32_t i = 0; i < cnt && !rc; i++) {
         bool excluded = false;
         if (cnt > 1) rc = excludes_match_argument(o, paths[i], &excluded, error);
-        if (rc || excluded) continue;
-        rc = is_folder(paths[i]) ? upload_to_bucket(o, paths + i, 1, NULL, error) : upload(o, paths[i], false, error);
+        if (!excluded) kept[kept_cnt++] = paths[i];
     }
+    if (!rc && kept_cnt) rc = check_secrets(o, kept, kept_cnt, error);
+    for (uint32_t i = 0; i < kept_cnt && !rc; i++)
+        rc = is_folder(kept[i]) ? upload_to_bucket(o, kept + i, 1, NULL, error) : upload(o, kept[i], false, error);
     return rc;
 }
 
@@ -261,6 +279,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
     if (!rc) client_describe_file(note_action("download"), &info);
     session_note_file(s, object);
     if (!rc && path[strlen(path) - 1] == '/') agent_info(s->client, "%s", info.name);
+    if (!rc && !by_object && !o->dry_run) rc = outdated_check(s->client, s->owner, error);
     return output.code ? client_fail(error, &output) : rc;
 }
 
@@ -404,11 +423,12 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
     if (!rc) {
         rc = list_from_log(&s, with_buckets, error);
     } else if (!o->all && (dsdn_error_exit(rc) <= 2 || rc == DSDN_E_INCOMPLETE)) {
-        fprintf(stderr, spoken("warning: listing cached names only, because the log cannot be read: %.*s"),
-                (int)dsdn_shown(error->message, strlen(error->message)), error->message);
-        fputc('\n', stderr);
+        const struct dsdn_error why = *error;
         client_describe_bool(answer_details(), "cached", true);
         rc = client_files_each(s.home, print_cached, options, error);
+        if (!rc)
+            rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
+                           "these are cached names only, because the log cannot be read: %s", why.message);
     }
     return session_close(&s, rc);
 }
@@ -501,6 +521,7 @@ static const struct cli_option recursive_option[] = {
 static const struct cli_scope upload_scopes[] = {{.options = "--reader", .not_with = "--public"},
                                                  {.options = "--copies", .not_with = "--erasure"},
                                                  {.options = "--yes", .only_with = "--lock"},
+                                                 {.options = "--allow-secrets", .only_with = "--public"},
                                                  {.options = NULL}};
 
 static const struct cli_scope get_scopes[] = {
@@ -521,7 +542,7 @@ const struct cli_command upload_command = {
            "upload, run the command again.\n"
            "A folder goes into a bucket of the same name.  With an address, everything goes there in one "
            "commit.  - is standard input.",
-    .options = {encrypt_option, overwrite_option, single_file_options, public_option, no_ignore_option,
+    .options = {encrypt_option, overwrite_option, single_file_options, public_option, allow_secrets_option, no_ignore_option,
                 cipher_option, exclude_options, copies_option, tier_option, days_option, dry_run_option, space_option,
                 gateway_option, yes_option, allow_empty_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
@@ -534,7 +555,7 @@ const struct cli_command put_command = {
     .most = 1,
     .usage = "put FILE [--copies N | --erasure K+M] [--public]",
     .doc = "Like `upload`, but prints the SHA-256 of each stored chunk.",
-    .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option, tier_option, days_option,
+    .options = {encrypt_option, single_file_options, public_option, allow_secrets_option, cipher_option, copies_option, tier_option, days_option,
                 yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_put,

@@ -1,5 +1,6 @@
 /* folders.c: `sync`, `mv` and `share`, and `upload`, `get` and `delete` for buckets. */
 #include "apps/dsdn/backup_keys.h"
+#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/bucket_settings.h"
@@ -105,6 +106,13 @@ static void warn_if_emptied(const struct visit *v)
                    v->place.name);
 }
 
+static int check_outdated(struct visit *v, struct dsdn_error *error)
+{
+    const struct options *o = v->session.options;
+    if (o->at || o->versions.id || o->dry_run) return DSDN_OK;
+    return outdated_check(v->session.client, v->place.id.owner, error);
+}
+
 static int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -125,7 +133,8 @@ static int command_sync(void *options, const struct cli_arguments *arguments, st
     if (!rc) rc = folder_resolve(&v.folders, from, FOLDER_PREFIX, &v.place, error);
     if (!rc) rc = folder_receive(&v.folders, &v.place, to, error);
     if (!rc) warn_if_emptied(&v);
-    return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
+    if (!rc) rc = visit_finish(&v, false, error);
+    return visit_close(&v, rc ? rc : check_outdated(&v, error));
 }
 
 /* ---- get ---- */
@@ -175,7 +184,7 @@ int get_from_bucket(const struct options *o, const char *address, struct dsdn_er
         rc = dsdn_fail(error, DSDN_E_USAGE, "\"%s\" cannot be a file's name; choose one with -o", name);
     if (name && !rc) rc = v.place.is_folder ? get_folder(&v, name, error) : get_key(&v, name, error);
     free(name);
-    return visit_close(&v, rc);
+    return visit_close(&v, rc ? rc : check_outdated(&v, error));
 }
 
 /* ---- rm, mv and share ---- */
@@ -250,6 +259,10 @@ static const struct cli_option sync_options[] = {
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), .doc = "compare files by their MD5, not by their time"},
     {.name = NULL}};
 
+static const struct cli_scope sync_scopes[] = {
+    {.options = "--allow-secrets", .only_with = "--public"},
+    {.options = NULL}};
+
 static const struct cli_scope share_scopes[] = {
     {.options = "--space", .only_with = "dsdn://"},
     {.options = NULL}};
@@ -264,9 +277,10 @@ const struct cli_command sync_command = {
            "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
            "warning says where.  With --delete, the status is 6 if another writer's changes stay; --keep-others accepts that, and\n"
            "--force discards them.",
-    .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
+    .options = {sync_options, overwrite_option, public_option, allow_secrets_option, no_ignore_option, cipher_option, at_option,
                 exclude_options, copies_option, erasure_option, tier_option, days_option, dry_run_option, space_option, gateway_option,
                 PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = sync_scopes,
     .run = command_sync,
 };
 

@@ -1,15 +1,12 @@
-/* history.c: `bucket history`, `snapshot`, `verify`, `compact` and `purge`. */
+/* history.c: `bucket history`, `snapshot`, `compact` and `purge`. */
 #include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/places.h"
 
-#include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
 #include "client/buckets/bucket_census.h"
-#include "client/buckets/bucket_health.h"
 #include "client/buckets/bucket_history.h"
 #include "client/buckets/bucket_lock.h"
 #include "client/files/lock.h"
-#include "client/folders/verify.h"
 #include "views/events.h"
 
 #include <inttypes.h>
@@ -19,7 +16,6 @@ struct call {
     struct visit visit;
     const char *snapshot;
     uint64_t lock_s;
-    const char *address, *folder; /* of the files that `verify` reads, and compares with; each may be NULL */
     char name[BUCKET_NAME_MAX + 1];
 };
 
@@ -102,94 +98,6 @@ static int create_snapshot(struct call *c, struct dsdn_error *error)
 static int delete_snapshot(struct call *c, struct dsdn_error *error)
 {
     return change_snapshot(c, bucket_snapshot_delete, error);
-}
-
-/* ---- verify ---- */
-
-static void print_usage(const struct bucket_usage *u)
-{
-    uint64_t packs = u->head.packs + u->snapshot.packs + u->history.packs;
-    char root[65];
-    struct dsdn_text *t = answer_details();
-    dsdn_hex_encode(u->root, 32, root);
-    say_line(spoken("root:        %s"), root);
-    say_line(spoken("checked:     %s, %s and %s"), SPOKEN_COUNTED(u->commits, "commit", "commits"), SPOKEN_COUNTED(u->snapshots, "snapshot", "snapshots"),
-             SPOKEN_COUNTED(packs, "pack", "packs"));
-    dsdn_text_member_hex(t, "root", u->root, 32);
-    dsdn_text_member_u64(t, "generation", u->generation);
-    dsdn_text_member_u64(t, "commits", u->commits);
-    dsdn_text_member_u64(t, "snapshots", u->snapshots);
-    dsdn_text_member_u64(t, "packs", packs);
-    dsdn_text_member_u64(t, "packs_missing", u->missing);
-    dsdn_text_member_u64(t, "packs_short_of_copies", u->weak);
-    if (u->volumes) say_line(spoken("volumes:     %llu, of which %llu lack copies or pieces"), (unsigned long long)u->volumes, (unsigned long long)u->weak_volumes);
-    dsdn_text_member_u64(t, "volumes", u->volumes);
-    dsdn_text_member_u64(t, "volumes_incomplete", u->weak_volumes);
-}
-
-/* A backup keeps a folder under its full path.  If the bucket has that, it is the place to compare with. */
-static int prefer_full_path(struct call *c, struct dsdn_error *error)
-{
-    struct visit *v = &c->visit;
-    struct folder_place inner = {.bucket = NULL};
-    char path[PATH_MAX], address[2 * PATH_MAX];
-    size_t len = strlen(c->address);
-    if (*v->place.key || !realpath(c->folder, path) || len >= PATH_MAX || strlen(path) >= FOLDER_KEY_CAP - 1) return DSDN_OK;
-    (void)snprintf(address, sizeof address, "%.*s%s", (int)len - (c->address[len - 1] == '/'), c->address, path);
-    int rc = folder_resolve(&v->folders, address, FOLDER_PREFIX, &inner, error);
-    bool found = !rc && inner.exists;
-    folder_release(found ? &v->place : &inner);
-    if (found) v->place = inner;
-    return rc;
-}
-
-/* It reads a commit, and thereby leaves out the writes in the spool. */
-static int verify_files(struct call *c, struct dsdn_error *error)
-{
-    struct visit *v = &c->visit;
-    struct folder_proof proof = {0};
-    if (!v->session.options->at)
-        v->moment = (struct client_moment){.kind = MOMENT_TIME, .number = UINT64_MAX};
-    v->folders.host.rewind = visit_rewind;
-    folder_release(&v->place);
-    int rc = folder_resolve(&v->folders, c->address, c->folder ? FOLDER_PREFIX : 0, &v->place, error);
-    if (!rc) rc = folder_check_exists(&v->place, error);
-    if (!rc && c->folder) rc = prefer_full_path(c, error);
-    if (!rc) rc = folder_verify(&v->folders, &v->place, c->folder, &proof, error);
-    if (rc) return rc;
-    session_clear_line(&v->session);
-    say_line(spoken("read:        %llu bytes in %s from the nodes"), (unsigned long long)proof.bytes,
-             SPOKEN_COUNTED(proof.files, "file", "files"));
-    dsdn_text_member_u64(answer_details(), "files_read", proof.files);
-    dsdn_text_member_u64(answer_details(), "bytes_read", proof.bytes);
-    dsdn_text_member_u64(answer_details(), "files_failed", v->folders.totals.failed);
-    if (!v->folders.totals.failed) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "%" PRIu64 " of the files cannot be restored%s, as reported above",
-                     v->folders.totals.failed, c->folder ? " as the folder has them" : "");
-}
-
-static int verify(struct call *c, struct dsdn_error *error)
-{
-    struct bucket_usage u;
-    int rc = client_bucket_verify(c->visit.space, c->visit.place.bucket, &u, error);
-    if (rc) return rc;
-    if (!u.commits) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket is not in the log yet; run `dsdn bucket flush`");
-    print_usage(&u);
-    if (u.weak && c->address) { /* reading the files decides, so holders that are only away fail nothing */
-        agent_warn(c->visit.session.client, spoken("warning: %llu of the packs lack copies on nodes that respond"), (unsigned long long)u.weak);
-        if ((rc = client_bucket_survey(c->visit.space, c->visit.place.bucket, &u, error))) return rc;
-    }
-    if (c->address)
-        rc = verify_files(c, error);
-    else
-        agent_info(c->visit.session.client, "%s",
-                   spoken("the files were not read; --read-data reads them from the nodes"));
-    if (u.missing)
-        return dsdn_fail(error, DSDN_E_TRUNCATED, "the log lacks %" PRIu64 " of the packs that the bucket needs, such as %016" PRIx64, u.missing, u.first_missing);
-    if (rc) return rc;
-    if (u.weak) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the packs have too few live copies, such as %016" PRIx64, u.weak, u.first_weak);
-    return DSDN_OK;
 }
 
 /* ---- compact and purge ---- */
@@ -297,8 +205,12 @@ static int purge(struct call *c, struct dsdn_error *error)
         rc = list_snapshots(c, error);
     }
     if (!rc && report.locked_bytes) rc = report_locks(c, error);
-    if (rc || !report.spared_packs) return rc;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "some old packs are in use, or were written elsewhere within a day; purge again later");
+    if (rc) return rc;
+    if (report.spared_packs)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "some old packs are in use, or were written elsewhere within a day; purge again later");
+    if (!usage.versions && !(report.snapshot_bytes && c->visit.place.bucket)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes still have old data, as reported above; remove those %s, and purge again",
+                     !usage.versions ? "snapshots" : report.snapshot_bytes ? "versions and snapshots" : "versions");
 }
 
 /* ---- the command ---- */
@@ -308,7 +220,6 @@ static const struct action {
     enum { READS, NAMES_SNAPSHOT, MAY_BE_DELETED } kind;
     int (*run)(struct call *c, struct dsdn_error *error);
 } actions[] = {{"history", NULL, READS, history},
-               {"verify", NULL, READS, verify},
                {"compact", NULL, MAY_BE_DELETED, compact},
                {"purge", NULL, MAY_BE_DELETED, purge},
                {"snapshot", "list", READS, list_snapshots},
@@ -325,9 +236,8 @@ bool is_history_action(const char *name)
 
 static bool matches(const struct action *a, const struct cli_arguments *arguments)
 {
-    bool has_folder = a->run == verify && arguments->cnt == 3;
     if (strcmp(a->name, arguments->items[0]) != 0 ||
-        arguments->cnt != 2u + has_folder + (a->verb != NULL) + (a->kind == NAMES_SNAPSHOT))
+        arguments->cnt != 2u + (a->verb != NULL) + (a->kind == NAMES_SNAPSHOT))
         return false;
     return !a->verb || strcmp(a->verb, arguments->items[1]) == 0;
 }
@@ -336,9 +246,7 @@ static bool matches(const struct action *a, const struct cli_arguments *argument
 static int open_head(struct call *c, const struct action *a, const struct options *o, const char *address,
                      struct dsdn_error *error)
 {
-    const struct client_space_options how = {.writes = a->kind != READS,
-                                             .nodes_only = a->run == verify,
-                                             .with_deleted = a->run == history};
+    const struct client_space_options how = {.writes = a->kind != READS, .with_deleted = a->run == history};
     int rc = visit_open_as(&c->visit, o, how, error);
     c->visit.folders.host.rewind = NULL;
     if (!rc && a->kind == READS) return visit_resolve_to_read(&c->visit, address, 0, error);
@@ -361,9 +269,7 @@ int command_bucket_history(const struct options *o, const struct cli_arguments *
     (void)snprintf(address, sizeof address, "%s%s", folder_is_address(bucket) ? "" : FOLDER_SCHEME, bucket);
     int rc = folder_address_parse(address, &parsed, error);
     if (rc) return rc;
-    if (a->run == verify && arguments->cnt == 3) c.folder = arguments->items[2];
-    if (a->run == verify && (c.folder || o->read_data || o->at || excludes_given(o))) c.address = address;
-    if ((*parsed.key && !c.address) || (a->kind != READS && !*parsed.name))
+    if (*parsed.key || (a->kind != READS && !*parsed.name))
         return dsdn_fail(error, DSDN_E_USAGE, "`bucket %s` needs the name of a whole bucket", a->name);
     if (a->kind == NAMES_SNAPSHOT && (rc = bucket_snapshot_name_check(c.snapshot = arguments->items[3], error))) return rc;
     if (o->lock && a->run != create_snapshot) return dsdn_fail(error, DSDN_E_USAGE, "--lock is for `snapshot create`");

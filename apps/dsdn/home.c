@@ -1,4 +1,5 @@
 /* home.c: where the program remembers its network. */
+#include "adapters/clear_text.h"
 #include "apps/dsdn/session.h"
 
 #include "adapters/primary.h"
@@ -360,8 +361,10 @@ static int command_init(void *options, const struct cli_arguments *arguments, st
         return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST; or a ticket: dsdn init --join TICKET");
     if (!o->force && access(settings, F_OK) == 0)
         return dsdn_fail(error, DSDN_E_EXISTS, "%s is already set up for a network; --force changes its settings and keeps the key", dir);
+    int rc = dsdn_clear_text_check(o->da, o->token_file, error);
+    if (rc) return rc;
     if (own.join || !o->coordinator) return join(&i, settings, error);
-    int rc = check_urls(&i, arguments->cnt > 0, error);
+    rc = check_urls(&i, arguments->cnt > 0, error);
     if (!rc) rc = make_token_path_absolute(&i, error);
     if (!rc) rc = get_genesis(&i, error);
     if (rc) return rc;

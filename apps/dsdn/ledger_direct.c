@@ -2,6 +2,7 @@
  *
  * The rules, the nonce and the outcome come from a server if one answers.  A censor need not, so otherwise
  * they come from the log on Celestia. */
+#include "adapters/clear_text.h"
 #include "apps/dsdn/ledger_sending.h"
 
 #include "net/clock.h"
@@ -214,7 +215,8 @@ int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error 
     const bool can_read_log = s->genesis.bytes;
     uint64_t last_nonce;
     assert(has_server || can_read_log);
-    int rc = can_read_log ? DSDN_OK : ask_genesis(s, error);
+    int rc = dsdn_clear_text_check(s->options->da, s->options->token_file, error);
+    if (!rc && !can_read_log) rc = ask_genesis(s, error);
     if (!rc) rc = check_publication(s, error);
     if (rc) return rc;
     if (has_server) {

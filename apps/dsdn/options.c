@@ -205,6 +205,12 @@ const struct cli_option public_option[] = {
             "Every upload to a public bucket needs this option."},
     {.name = NULL}};
 
+const struct cli_option allow_secrets_option[] = {
+    {"allow-secrets", 0, CLI_FLAG, NULL, AT(allow_secrets),
+     .doc = "publish also files that seem to hold keys or passwords\n"
+            "Without it, such a file stops the command before anything is published."},
+    {.name = NULL}};
+
 const struct cli_option reserve_option[] = {
     {"reserve", 0, CLI_NUMBER, "MIB", AT(reserve_mb), 1, 63,
      .doc = "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (4)"},

@@ -69,7 +69,7 @@ struct options {
     const char *wait; /* "soft" or "applied"; NULL: the latter */
     const char *ingress; /* URL; NULL: a gateway on this machine */
     bool encrypt, yes, follow;
-    bool json, dry_run, deletes, checksum, no_ignore, recursive, allow_empty, keep_others;
+    bool json, dry_run, deletes, checksum, no_ignore, recursive, allow_empty, allow_secrets, keep_others;
     bool is_public, force, quiet, all, long_form, local, no_wait;
 };
 
@@ -79,7 +79,7 @@ struct options {
 extern const struct cli_option common_options[], key_option[], endpoint_options[], online_options[],
     gas_price_option[], wait_option[], space_option[], dry_run_option[], yes_option[], owner_option[],
     days_option[], output_option[], copies_option[], exclude_options[], at_option[], cipher_option[],
-    unsafe_option[], no_ignore_option[], public_option[], reserve_option[], data_folder_option[],
+    allow_secrets_option[], unsafe_option[], no_ignore_option[], public_option[], reserve_option[], data_folder_option[],
     gateway_option[], min_days_option[], single_file_options[], daemon_data_option[], follow_option[],
     erasure_option[], tier_option[], overwrite_option[], refute_option[], workload_options[], program_options[];
 

@@ -122,6 +122,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
         .space = v->space->space,
         .key = &v->space->key,
         .home = v->session.home,
+        .client = &v->session.client->options,
         .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, o->at ? visit_rewind : NULL},
         .options = {.dry_run = o->dry_run,
                     .deletes = o->deletes,
@@ -132,6 +133,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
                     .replaces = o->force,
                     .force = o->force,
                     .allow_empty = o->allow_empty,
+                    .allow_secrets = o->allow_secrets,
                     .type = o->type,
                     .excludes = o->excludes.items,
                     .exclude_cnt = o->excludes.cnt}};

@@ -129,9 +129,6 @@ static void tell_state(const struct call *c)
             a, "%s",
             spoken(
                 "warning: the bucket is older than its locks, so files whose lock has ended are missing; check the backup with its own tool"));
-    if (r->expired_cnt)
-        agent_warn(a, spoken("warning: lost after the end of the lock: %s"),
-                   SPOKEN_COUNTED(r->expired_cnt, "version", "versions"));
     client_describe_name(t, "snapshot", r->base ? r->base->snapshot : NULL);
     client_describe_time(t, "sealed_ms", r->newest->row.declared_ms);
     dsdn_text_member_u64(t, "deleted", r->deleted_cnt);
@@ -247,6 +244,9 @@ static int recover(struct call *c, struct dsdn_error *error)
     size_t unread = warn_of_faults(c);
     if (!rc) tell_state(c);
     if (!rc) rc = use_state(c, error);
+    if (!rc && !unread && r->expired_cnt)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rest is recovered, but the nodes no longer have %s whose lock has ended",
+                         COUNTED(r->expired_cnt, "version", "versions"));
     if ((rc && rc != DSDN_E_NOT_FOUND) || !unread) return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "no node delivered %s, so files may be missing or outdated; try again later",

@@ -3,6 +3,7 @@
 #include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/lock.h"
+#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/recover.h"
 #include "client/backup/restore.h"
 #include "client/backup/snapshots.h"
@@ -80,7 +81,13 @@ static int restore(struct visit *v, const struct folder_address *source, const c
         /* This reads earlier snapshots, whose nodes must not hold up the restore. */
         if (!at && !v->folders.stopped && (!rc || rc == DSDN_E_INCOMPLETE))
             backup_warn_of_weakening(&c.check);
-        if (own.serves) rc = backup_serve(v, &night->state, error);
+        if (own.serves)
+            rc = backup_serve(v, &night->state, error);
+        else if (!rc && c.check.choice.altered.code)
+            rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; --at or --before restores an earlier state",
+                           c.check.choice.altered.message);
+        else if (!rc && !at && !v->folders.options.dry_run)
+            rc = outdated_check(v->session.client, v->place.id.owner, error);
     }
     backup_check_free(&c.check);
     backup_home_free(&home);

@@ -285,7 +285,7 @@ static int submit(const struct session *s, const struct dsdn_run_options *given,
     if (terms.privacy && terms.auction) return dsdn_fail(error, DSDN_E_USAGE, "a private run cannot be auctioned, because its node must be known first");
     struct named_image n;
     int rc = named_image_open(&n, s->options, &s->client->options, s->client, names_image(run->program) ? run->program : NULL, error);
-    const struct outgoing_run sent = {run, n.run.image, terms.privacy != NULL, s->options->force};
+    const struct outgoing_run sent = {run, n.run.image, terms.privacy != NULL, .force = s->options->force};
     if (!rc) rc = read_piped_input(s, run, &input, error);
     if (!rc) rc = outgoing_check_run(s->client, &sent, error);
     if (!rc) rc = image_run_submit(&n.run, run, &terms, workload, error);

@@ -89,11 +89,11 @@ static int add_file(const char *path, struct word_list *changes, struct dsdn_err
     int rc = read_text(path, true, &text, error);
     if (!rc && (rc = dotenv_parse(text, changes, &doubtful, error)))
         dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    for (size_t i = 0; !rc && i < doubtful.cnt; i++)
-        answer_warn(
-            spoken(
-                "warning: the value of %s has a $NAME, which is stored as text; single quotes confirm that"),
-            doubtful.items[i]);
+    if (!rc && doubtful.cnt)
+        rc = dsdn_fail(error, DSDN_E_USAGE,
+                       "the value of %.80s in %.200s has a $NAME, which is not replaced; write the value out, or "
+                       "put it in single quotes to store it as it is",
+                       doubtful.items[0], path);
     word_list_free(&doubtful);
     wipe(text);
     free(text);

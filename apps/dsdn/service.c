@@ -3,6 +3,7 @@
 
 #include "apps/cli/confirm.h"
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/privacy.h"
 #include "apps/dsdn/service_files.h"
 #include "client/backup/schedule.h"
 #include "client/deploy/service/service.h"
@@ -12,12 +13,14 @@
 #include <stdlib.h>
 
 #define DATE(ms)      report_date(spoken, (ms), (char[REPORT_DATE_LEN]){0})
+#define KEPT_UNTIL(ms) ((ms) ? DATE(ms) : spoken("its first start"))
 #define TOKENS(units) cli_tokens_text((units), (char[CLI_TOKENS_LEN]){0})
 
 /* Options that only this file reads. */
 static struct {
     bool hourly, no_timer, no_restart, with_code, data_only;
     const char *from;
+    struct cli_list on;
 } own;
 
 /* ---- reports ---- */
@@ -33,6 +36,8 @@ static void describe_node(struct dsdn_text *t, const struct service_place *place
     const struct service_status *status = &node->status;
     dsdn_text_open(t, '{');
     client_describe_id(t, "node", place->node);
+    client_describe_id(t, "operator", node->operator);
+    client_describe_bool(t, "chosen", node->is_chosen);
     client_describe_id(t, "contract", place->contract);
     dsdn_text_member_string(t, "role", role_of(node));
     client_describe_time(t, "ends_ms", node->ends_ms);
@@ -100,6 +105,8 @@ static void describe(struct dsdn_text *t, const struct services_report *r)
     client_describe_time(t, "data_ends_ms", r->data_ends_ms);
     dsdn_text_member_decimal(t, "node_limit", r->node_limit);
     dsdn_text_member_decimal(t, "data_limit", r->data_limit);
+    client_describe_name(t, "synced", r->active < 0 ? NULL : synced_place_name(r->nodes[r->active].status.synced));
+    client_describe_bool(t, "awaits_owner", r->outdated >= 0);
     describe_loss(t, last_loss(r));
     client_describe_name(t, "rescued", *r->rescued_link ? r->rescued_link : NULL);
     dsdn_text_key(t, "nodes");
@@ -137,6 +144,9 @@ static void print_details(const struct services_report *r)
         say_line(spoken("/data has %s, saved as of %s"), meter_size(active->data_bytes, size),
                  DATE(active->saved_ms));
     if (active && active->copied_ms) say_line(spoken("the standby has /data as of %s"), DATE(active->copied_ms));
+    if (active && active->synced == SYNCED_ON_HOLDER)
+        say_line(spoken("only the active node has the newest writes; if it is lost, the service waits for `dsdn service take-over %s`"),
+                 r->deployment.name);
     print_loss(last_loss(r));
     if (*r->rescued_link)
         say_line(spoken("a node has returned after a move; to get /data as it had it: dsdn download %s"), r->rescued_link);
@@ -160,6 +170,10 @@ static int status(struct session *s, const struct deploy_options *options, struc
     print_details(&report);
     summarize_service_files(s, options, report.active >= 0);
     if (strcmp(report.state, "serving") == 0) return DSDN_OK;
+    if (report.outdated >= 0)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%s is not serving: the node with its newest writes does not answer; wait for it, or give up the writes after %s with `dsdn service take-over %s`",
+                         report.deployment.name, KEPT_UNTIL(report.nodes[report.outdated].status.changes_ms), report.deployment.name);
     if (report.is_down)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving: it is down; run `dsdn service renew %s`",
                          report.deployment.name, report.deployment.name);
@@ -237,6 +251,8 @@ static int renew(struct session *s, const struct deploy_options *options, struct
         return dsdn_fail(error, DSDN_E_USAGE, "the timer is for all services; leave out the name");
     if (!options->name && options->force)
         return dsdn_fail(error, DSDN_E_USAGE, "--force gives up files of a service, so it needs that service's name");
+    if (!options->name && options->privacy)
+        return dsdn_fail(error, DSDN_E_USAGE, "--on chooses for one service, so it needs that service's name");
     if (own.no_timer) return set_timer(s, error);
     int rc =
         options->name ? services_renew(s->client, options, false, error) : list_all(s, *options, true, error);
@@ -324,6 +340,38 @@ static int confirm_deletion(const char *name, struct dsdn_error *error)
     return read_consent(error);
 }
 
+struct sacrifice {
+    const char *name;
+    bool yes, is_agreed;
+    uint64_t kept_ms;
+};
+
+static int confirm_sacrifice(void *self, uint64_t kept_ms, struct dsdn_error *error)
+{
+    struct sacrifice *what = self;
+    if (what->is_agreed && kept_ms >= what->kept_ms) return DSDN_OK;
+    if (!what->yes && !cli_can_ask())
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "this gives up all that %s has written after %s, even if it was confirmed; add --yes, or wait for its node",
+                         what->name, KEPT_UNTIL(kept_ms));
+    if (!what->yes)
+        (void)fprintf(stderr, spoken("Give up all that %s has written after %s, even if it was confirmed? [y/N] "), what->name, KEPT_UNTIL(kept_ms));
+    if (!what->yes && !cli_agrees()) return dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was given up");
+    what->is_agreed = true;
+    what->kept_ms = kept_ms;
+    return DSDN_OK;
+}
+
+static int take_over(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct sacrifice what = {.name = options->name, .yes = s->options->yes};
+    int rc = services_take_over(s->client, options, &(struct services_consent){confirm_sacrifice, &what}, error);
+    if (what.is_agreed)
+        agent_warn(s->client, spoken("gave up all that %s has written after %s; if its node returns, `dsdn service status` shows how to get that node's files"),
+                   what.name, KEPT_UNTIL(what.kept_ms));
+    return rc ? rc : list_one(s, options, error);
+}
+
 static int erase(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
 {
     int rc = s->options->yes ? DSDN_OK : confirm_deletion(options->name, error);
@@ -338,7 +386,7 @@ static int erase(struct session *s, const struct deploy_options *options, struct
 
 static int download(const struct options *o, const char *name, struct dsdn_error *error)
 {
-    char link[SERVICES_LINK_CAP], moment[SERVICES_MOMENT_CAP];
+    char link[SERVICES_LINK_CAP] = "", moment[SERVICES_MOMENT_CAP];
     struct options get = *o;
     struct session s;
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name a folder for the files with -o");
@@ -349,7 +397,11 @@ static int download(const struct options *o, const char *name, struct dsdn_error
                    : services_save(s.client, &options, link, error);
     rc = session_close(&s, rc);
     if (o->at) get.at = moment;
-    return rc ? rc : get_from_bucket(&get, link, error);
+    if (rc != DSDN_E_INCOMPLETE || o->at || !*link) return rc ? rc : get_from_bucket(&get, link, error);
+    const struct dsdn_error unsaved = *error;
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    rc = get_from_bucket(&get, link, error);
+    return rc ? rc : client_fail(error, &unsaved);
 }
 
 static int discard(const struct options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -372,7 +424,7 @@ static const struct action {
                {"start", 1, 1, start},   {"stop", 1, 1, stop},     {"delete", 1, 1, erase},
                {"snapshots", 1, 1, snapshots}, {"restore", 1, 1, restore},
                {"files", 1, 1, list_service_files}, {"discard", 1, CLI_ARGUMENTS_MAX, NULL},
-               {"download", 1, 1, NULL}, {"restart", 1, 1, restart}, {NULL, 0, 0, NULL}};
+               {"download", 1, 1, NULL}, {"restart", 1, 1, restart}, {"take-over", 1, 1, take_over}, {NULL, 0, 0, NULL}};
 
 static int command_service(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -383,7 +435,7 @@ static int command_service(void *options, const struct cli_arguments *arguments,
     if (!action->word || arguments->cnt - 1 < action->least || arguments->cnt - 1 > action->most)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "`service` takes list or renew; or status, renew, start, restart, stop, files, discard, snapshots, restore, download or delete with the name of a service");
+            "`service` takes list or renew; or status, renew, start, restart, stop, take-over, files, discard, snapshots, restore, download or delete with the name of a service");
     if (strcmp(action->word, "discard") == 0) return discard(options, arguments, error);
     if (!action->run) return download(options, name, error);
     if (action->run == restore && !((const struct options *)options)->at && !own.from)
@@ -392,13 +444,18 @@ static int command_service(void *options, const struct cli_arguments *arguments,
             "name a snapshot or a time with --at, or a folder with --from; `dsdn service snapshots %s` lists the snapshots",
             name);
     int rc = session_open(&s, options, error);
-    const struct deploy_options deploy = options_for_deploy(&s, name);
+    struct deploy_options deploy = options_for_deploy(&s, name);
+    struct privacy privacy = privacy_of(options, &own.on);
+    deploy.privacy = own.on.cnt ? &privacy : NULL;
     return session_close(&s, rc ? rc : action->run(&s, &deploy, error));
 }
 
 static const struct cli_option service_options[] = {
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 30,
      .doc = "rent the nodes for so many days from now, and at each later renewal"},
+    {"on", 0, CLI_LIST, "NODE", CLI_OWN(own, on),
+     .doc = "from now on, only this node or operator may run it, and so read it\n"
+            "Repeat it for several.  It also takes `recommended`, `accepted` and `any`."},
     {"hourly", 0, CLI_FLAG, NULL, CLI_OWN(own, hourly),
      .doc = "also repeat the renewal every hour, through systemd or cron"},
     {"no-timer", 0, CLI_FLAG, NULL, CLI_OWN(own, no_timer), .doc = "only remove that timer"},
@@ -413,11 +470,11 @@ static const struct cli_option service_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "go on although data is lost or cannot be saved; download over existing files\n"
             "This starts a service whose data is lost, or stops one whose data cannot be saved."},
-    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete or discard without asking"},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete, discard or take over without asking"},
     {.name = NULL}};
 
 static const struct cli_scope service_scopes[] = {
-    {.options = "--days", .only_with = "renew start", .not_with = "--hourly --no-timer"},
+    {.options = "--days --on", .only_with = "renew start", .not_with = "--hourly --no-timer"},
     {.options = "--hourly", .only_with = "renew", .not_with = "--no-timer"},
     {.options = "--no-timer", .only_with = "renew"},
     {.options = "--output", .only_with = "download"},
@@ -427,8 +484,8 @@ static const struct cli_scope service_scopes[] = {
     {.options = "--data-only", .only_with = "restore"},
     {.options = "--force", .only_with = "start stop restore download renew discard", .not_with = "--hourly --no-timer --no-restart"},
     {.options = "--no-restart", .only_with = "discard"},
-    {.options = "--yes", .only_with = "delete discard"},
-    {.options = "--gas-price", .only_with = "renew start stop restore delete discard"},
+    {.options = "--yes", .only_with = "delete discard take-over"},
+    {.options = "--gas-price", .only_with = "renew start stop take-over restore delete discard"},
     {.options = NULL}};
 
 const struct cli_command service_command = {
@@ -436,7 +493,7 @@ const struct cli_command service_command = {
     .least = 1,
     .most = CLI_ARGUMENTS_MAX,
     .usage = "service list\n"
-             "service status|start|restart|stop|files|snapshots|delete NAME\n"
+             "service status|start|restart|stop|take-over|files|snapshots|delete NAME\n"
              "service discard NAME [PATH...]\n"
              "service renew [NAME | --hourly | --no-timer]\n"
              "service restore NAME --at WHEN [--with-code] | --from FOLDER\n"
@@ -445,7 +502,8 @@ const struct cli_command service_command = {
         "Manages the servers that `dsdn deploy` has started.  They renew from your account; `renew` repairs one now, and locks out nodes\n"
         "that have left.  `stop` cancels its contracts and keeps /data, and `delete` removes all of it.  `restore` brings an earlier state\n"
         "of /data back, and `download` copies /data to a folder.  `status` exits with 6 unless the service is serving.\n"
-        "`files` lists what the program has written outside /data, and whether it is kept; `discard` deletes kept files.",
+        "`files` lists what the program has written outside /data, and whether it is kept; `discard` deletes kept files.\n"
+        "`take-over` starts a service whose newest writes are only on a lost node, and gives those up.",
     .options = {service_options, gateway_option, space_option, gas_price_option, NETWORK_OPTIONS},
     .scopes = service_scopes,
     .own = &own,

@@ -95,11 +95,19 @@ static int print_file(struct session *s, const uint8_t object[32], struct dsdn_e
 static void print_proofs(const struct dsdn_file_status *f)
 {
     if (f->erasure_data) {
-        say_line(spoken("%u of %u pieces passed the check"), f->passed, f->challenged);
+        say_line(spoken("%u of %u pieces passed a sample of one block each"), f->passed, f->challenged);
         print_margin(f, f->verified);
     } else
-        say_line(spoken("%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed"), f->passed, f->challenged,
-                 f->verified, f->wanted);
+        say_line(spoken("%u of %u chunk replicas passed a sample of one block each: %u of %u copies of the file"), f->passed,
+                 f->challenged, f->verified, f->wanted);
+}
+
+/* A replica that its node has reported as damaged is not live, and so was not challenged. */
+static int check_all_sampled(const struct dsdn_file_status *f, struct dsdn_error *error)
+{
+    if (f->verified >= f->wanted) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log lacks some of its %s, so those were not sampled; see `dsdn status`",
+                     f->erasure_data ? "pieces" : "copies");
 }
 
 /* ---- addresses ---- */
@@ -133,6 +141,8 @@ static int check_stored(const struct stored *stored, bool verifies, struct dsdn_
     client_describe_file_status(answer_details(), &p.status, verifies);
     if (verifies) {
         print_proofs(&p.status);
+        agent_info(payer.client, "%s", spoken("a sample can miss damage; `dsdn bucket verify --read-data` reads every copy"));
+        if (!rc) rc = check_all_sampled(&p.status, error);
     } else {
         print_summary(&p);
         print_durability(durability);
@@ -214,6 +224,7 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
     bool checked = f.wanted && (!rc || rc == DSDN_E_PROOF || rc == DSDN_E_INCOMPLETE);
     if (checked) note_status(s, &f, true);
     if (checked) print_proofs(&f);
+    if (!rc) rc = check_all_sampled(&f, error);
     return rc ? rc : check_file_days(s, &f, error);
 }
 
@@ -290,7 +301,8 @@ const struct cli_command verify_command = {
     .most = 1,
     .usage = "verify dsdn://BUCKET[/KEY]\n"
              "verify OBJECT",
-    .doc = "Challenges each node to prove that it still stores the file or folder.  `bucket verify --read-data` reads every byte.",
+    .doc = "Takes a sample: each node proves one random block of 1 KiB of each chunk of the file or folder.\n"
+           "`bucket verify --read-data` reads every byte of every copy.",
     .options = {min_days_option, owner_option, space_option, NETWORK_OPTIONS},
     .scopes = address_scopes,
     .run = command_verify,

@@ -126,8 +126,10 @@ static int write_genesis(struct creation *c, struct dsdn_error *error)
     n.ns = ns;
     n.committee = committee;
     n.notice = on_notice;
-    memcpy(n.operators.keys[n.operators.cnt++], g->key.public_key, 32);
-    if (c->invited_cnt > c->cnt) memcpy(n.operators.keys[n.operators.cnt++], c->hosts[c->cnt].key, 32);
+    if (first_accounts_need_listing(g->options, c->profile)) {
+        memcpy(n.operators.keys[n.operators.cnt++], g->key.public_key, 32);
+        if (c->invited_cnt > c->cnt) memcpy(n.operators.keys[n.operators.cnt++], c->hosts[c->cnt].key, 32);
+    }
     int rc = client_path(g->home, "committee.json", committee, error);
     if (rc) return rc;
     rc =

@@ -17,6 +17,11 @@ static bool is_set(const struct options *o, const struct profile *profile, uint3
     return (p->chosen[parameter] || profile_setting(profile, parameter, &value)) && value;
 }
 
+bool first_accounts_need_listing(const struct options *o, const struct profile *profile)
+{
+    return is_set(o, profile, DSDN_PARAMETER_gate_pilot) || is_set(o, profile, DSDN_PARAMETER_market_listed);
+}
+
 int first_accounts_check(const struct options *o, const struct profile *profile, struct dsdn_error *error)
 {
     const struct genesis_keys *founders = &o->network.founders;
@@ -30,11 +35,6 @@ int first_accounts_check(const struct options *o, const struct profile *profile,
                 return dsdn_fail(error, DSDN_E_USAGE, "one founder is named twice");
     if (founders->cnt && o->founders && !profile->pools[1].name)
         return dsdn_fail(error, DSDN_E_USAGE, "with --founder no keys are made; leave out --founders");
-    if (o->network.operators.cnt && !is_set(o, profile, DSDN_PARAMETER_gate_pilot) &&
-        !is_set(o, profile, DSDN_PARAMETER_market_listed))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "the profile %s admits every operator; --operator needs --profile pilot",
-                         profile->name);
     return DSDN_OK;
 }
 

@@ -152,7 +152,7 @@ static const struct cli_option rows[] = {
     {"founder", 0, CLI_READS, "KEY", 0, 0, 0, CREATE, NULL, NULL,
      "public key of a founder, instead of new keys; give at least three", read_founder},
     {"operator", 0, CLI_READS, "KEY", 0, 0, 0, CREATE, NULL, NULL,
-     "public key that a pilot lists beside its hosts and the wallet; may be repeated", read_operator},
+     "public key to recommend for services, and to admit to a pilot; may be repeated", read_operator},
     {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, CREATE, NULL,
      "mainnet pilot testnet computechain",
      "the network's economic parameters (mainnet)\n"

@@ -94,21 +94,21 @@ static const struct cli_option rows[] = {
      "The first push creates it.", NULL},
     {"admin-from", 0, CLI_TEXT, "NETWORKS", AT(host.admin_from), 0, 0, CLI_ALL, "DSDN_ADMIN_FROM", NULL,
      "who may read /metrics besides this host: ADDRESS[/BITS],... or any\n"
-     "The same hosts may read the reason in /ready.", NULL},
-    {"ack", 0, CLI_READ, "auto|spool|mirror|log|sealed", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool mirror log sealed",
-     "answer a write once it is on this disk (spool), in the mirror, in the log, or there with its lock (sealed); auto: spool or mirror, "
+     "The same hosts may read the reason in /ready. On this host, only Prometheus, root and the gateway's user may, and not "
+     "through a proxy, unless the list has 127.0.0.1.", NULL},
+    {"ack", 0, CLI_READ, "auto|spool|nodes|log|sealed", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool nodes log sealed",
+     "answer a write once it is on this disk (spool), on two nodes, in the log, or there with its lock (sealed); auto: nodes, "
      "and log for conditional writes (auto)\n"
-     "With `spool`, a write is answered once it is synced to this machine's disk, and with `mirror` once it "
-     "is also synced to the mirror. With `log`, it must be in the log, and nodes must store all its copies. "
-     "With `sealed`, the log must also hold its lock in COMPLIANCE mode, which costs a deposit for each "
-     "commit.\n"
-     "The default, `auto`, means `log` for conditional writes. For other writes it means `mirror` if there "
-     "is one, and otherwise `spool`. The parts of an upload never wait for the log, but its completion "
-     "does.", read_ack},
+     "With `nodes`, a write is answered once two nodes have synced it, or else once it is in the log. With "
+     "`log`, it must be in the log, and nodes must store all its copies. With `sealed`, the log must also "
+     "hold its lock in COMPLIANCE mode, which costs a deposit for each commit. With `spool`, it is only "
+     "synced to this machine's disk, and is lost with that disk until the next commit.\n"
+     "The default, `auto`, means `log` for conditional writes and `nodes` for others. The parts of an upload "
+     "stay on this disk until the request that completes it.", read_ack},
     {"mirror", 0, CLI_TEXT, "DIR", AT(mirror), 0, 0, CLI_ALL, "DSDN_S3_MIRROR", "DIR",
-     "also sync each write to this directory, on another disk or a network file system, before it is answered\n"
-     "The directory holds a second copy of the spool. It must not be on the spool's device, and --ack "
-     "`spool` is refused with it. While the mirror fails or hangs, writes are answered as with --ack `log`.", NULL},
+     "with --take-over: recover the writes that a gateway of release 0.5.0 or earlier has left in this mirror\n"
+     "No new write goes there. Once the log has those writes, the mirror's journal is renamed, and the "
+     "directory can be deleted.", NULL},
     {"spool", 0, CLI_NUMBER, "MIB", AT(spool_mib), 64, 1 << 30, CLI_ALL, "DSDN_S3_SPOOL", NULL,
      "disk space for writes that are not settled in the log (up to 12288)\n"
      "The default is 12288, or three quarters of the free space if that is less. A volume takes at most a "
@@ -123,7 +123,7 @@ static const struct cli_option rows[] = {
      "An object of more than 2 MiB is cached only when the running gateway fetches it for the second time, "
      "so that a restore does not evict what is in use.", NULL},
     {"commit-every", 0, CLI_NUMBER, "SECONDS", AT(commit_every_s), 1, 86400, CLI_ALL, "DSDN_S3_COMMIT_EVERY", NULL,
-     "usual time between two commits of a bucket; each costs fees (60; 600 with --mirror)\n"
+     "usual time between two commits of a bucket; each costs fees (60)\n"
      "While data arrives fast enough to fill a volume, a commit waits for that: up to ten times as long, "
      "but not beyond ten minutes.", NULL},
     {"flush-timeout", 0, CLI_NUMBER, "SECONDS", AT(flush_timeout_s), 0, 86400, CLI_ALL, "DSDN_S3_FLUSH_TIMEOUT", NULL,
@@ -135,9 +135,8 @@ static const struct cli_option rows[] = {
      "The bucket's other data is stored in M + 1 copies. No bucket is created while the network has fewer "
      "than K + M + 2 operators.", read_erasure},
     {"tier", 0, CLI_READ, "gold|silver|bronze", 0, 0, 0, CLI_ALL, "DSDN_S3_TIER", "gold silver bronze",
-     "new buckets: the service tier, which sets the copies and limits how long a write is only on this machine\n"
-     "Gold, silver and bronze have 4, 3 and 2 copies. The recent writes that they may lose (RPO) are none, "
-     "10 minutes and an hour. A bucket's RPO applies wherever it is stricter than --ack and --commit-every.", read_tier},
+     "new buckets: the service tier, which sets the copies\n"
+     "Gold, silver and bronze have 4, 3 and 2 copies.", read_tier},
     {"volume-size", 0, CLI_READ, "SIZE", 0, 0, 0, CLI_ALL, "DSDN_S3_VOLUME_SIZE", NULL,
      "new buckets: size of a full volume, from 64MiB to 4GiB, or K times that with --erasure (4GiB)\n"
      "Smaller volumes cost more fees, and make a purge cheaper.", read_volume_size},
@@ -153,8 +152,11 @@ static const struct cli_option rows[] = {
      "to try lifecycle rules on a development network: the length of their day, such as 10s\n"
      "It applies to all buckets, and is refused except on a development network.", read_day},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
-     "become the writer of the buckets that another gateway writes to, which then only reads; with --mirror, replay that first\n"
-     "With --mirror, the gateway first replays the writes that only the mirror has. This is safe to repeat.", NULL},
+     "become the writer of the buckets that another gateway writes to, which then only reads\n"
+     "The gateway first fences the other one on its nodes, and reads from them the writes that were confirmed "
+     "and not committed. It exits if too few of those nodes answer. This is safe to repeat.", NULL},
+    {"accept-loss", 0, CLI_FLAG, NULL, AT(accept_loss), 0, 0, CLI_ALL, NULL, NULL,
+     "with --take-over: go on even if too few nodes answer, and give up the confirmed writes that only they have", NULL},
     {"oidc", 0, CLI_TEXT, "ISSUER", AT(oidc), 0, 0, CLI_ALL, "DSDN_S3_OIDC", NULL,
      "give temporary credentials for tokens of the OpenID Connect issuer at this URL\n"
      "The gateway then answers AssumeRoleWithWebIdentity. The URL must be HTTPS, or HTTP on loopback.", NULL},
@@ -216,19 +218,17 @@ static int apply_tier(struct s3_daemon_options *o, struct dsdn_error *error)
 {
     enum { USUAL_COPIES = 3 };
     uint8_t tier = o->defaults.features.tier;
-    const struct tier_terms *terms = &tier_terms[tier];
     if (!o->copies) o->copies = tier ? tier_copies(tier) : USUAL_COPIES;
-    if (tier && !terms->rpo_ms && (o->ack == S3_ACK_SPOOL || o->ack == S3_ACK_MIRROR))
-        return dsdn_fail(error, DSDN_E_USAGE, "the tier %s answers a write only once it is in the log; leave out --ack %s", terms->name, s3_ack_name(o->ack));
-    if (terms->rpo_ms && o->commit_every_s * 1000 >= terms->rpo_ms)
-        return dsdn_fail(error, DSDN_E_USAGE, "the tier %s has an RPO of %u seconds; lower --commit-every", terms->name, (unsigned)(terms->rpo_ms / 1000));
+    if (tier && !tier_terms[tier].rpo_ms && o->ack == S3_ACK_SPOOL)
+        return dsdn_fail(error, DSDN_E_USAGE, "the tier %s may lose no confirmed write; leave out --ack spool", tier_terms[tier].name);
     return tier_check_redundancy(tier, o->copies, o->defaults.features.erasure.parity, error);
 }
 
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     char path[PATH_CAP];
-    const char *fault = bucket_features_fault(&((struct s3_daemon_options *)options)->defaults.features);
+    const struct s3_daemon_options *o = options;
+    const char *fault = o->accept_loss && !o->take_over ? "--accept-loss needs --take-over" : bucket_features_fault(&o->defaults.features);
     (void)arguments;
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "%s", fault);
     if (apply_tier(options, error)) return DSDN_E_USAGE;
@@ -252,15 +252,15 @@ static const struct cli_summary overview[] = {
     {"Essential options", NULL},
     {"--data DIR", "The data directory, which `dsdn s3 key add NAME` prepares"},
     {"--listen HOST:PORT", "Address of the S3 endpoint"},
-    {"--mirror DIR", "Keep a second copy of uncommitted writes, on another disk"},
-    {"--ack LEVEL", "Acknowledge a write at this level: auto, spool, mirror, log or sealed"},
+    {"--take-over", "Replace another gateway, and recover its last writes"},
+    {"--ack LEVEL", "Acknowledge a write at this level: auto, spool, nodes, log or sealed"},
     {"--tls-cert FILE", "Serve HTTPS with this certificate chain and --tls-key"},
     {NULL, NULL}};
 
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"", 1, 0, 0, "[--data DIR] [--listen HOST:PORT] [--mirror DIR] [--ack LEVEL] [options]",
+        {"", 1, 0, 0, "[--data DIR] [--listen HOST:PORT] [--ack LEVEL] [options]",
          "Serves the buckets of one space to S3 clients.  `dsdn s3 key add NAME` prepares its data directory, which has the network's\n"
          "settings.  Prints one line of JSON once it is listening.",
          .run = command_run},

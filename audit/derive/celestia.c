@@ -6,6 +6,7 @@
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/light.h"
 #include "adapters/celestia/rpc.h"
+#include "adapters/clear_text.h"
 #include "log/text/node_url.h"
 #include "log/typed.h"
 
@@ -102,6 +103,11 @@ static void endpoint_options(const struct celestia *c, const char *url, struct d
     };
 }
 
+static int check_token_is_hidden(const struct dsdn_endpoint_options *node, struct dsdn_error *error)
+{
+    return node->without_token ? DSDN_OK : dsdn_clear_text_check(node->url, node->token_file, error);
+}
+
 int celestia_bind(struct celestia *c, const char *source, const struct audit_options *options,
                   struct dsdn_error *error)
 {
@@ -130,10 +136,12 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "--state cannot be used with --trusted-header node: unverified headers are not saved");
     endpoint_options(c, c->url, &c->endpoint);
+    if (!rc) rc = check_token_is_hidden(&c->endpoint, error);
     for (uint32_t i = 0; !rc && i < options->witness.cnt; i++) {
         const char *url = celestia_witness_url(options->witness.items[i]);
         rc = dsdn_primary_check_url(url, error);
         endpoint_options(c, url, &c->witnesses[i]);
+        if (!rc) rc = check_token_is_hidden(&c->witnesses[i], error);
     }
     return rc;
 }
@@ -148,7 +156,7 @@ void celestia_release(struct celestia *c)
 static void warn_of_token(const struct celestia *c, bool also_of_its_file)
 {
     struct dsdn_endpoint endpoint;
-    if (dsdn_endpoint_open(&endpoint, &c->endpoint, NULL)) return;
+    if (check_token_is_hidden(&c->endpoint, NULL) || dsdn_endpoint_open(&endpoint, &c->endpoint, NULL)) return;
     if (endpoint.token_open && also_of_its_file)
         fprintf(c->options->err, "dsdn-replay: %s is readable by other users\n", c->endpoint.token_file);
     if (dsdn_endpoint_exposes_token(&endpoint)) fprintf(c->options->err, "dsdn-replay: warning: " DSDN_DA_TOKEN_EXPOSED "\n", endpoint.name);
@@ -210,8 +218,8 @@ static int ask_header(const struct celestia *c, uint64_t height, bool checks_com
     struct dsdn_rpc *rpc = NULL;
     struct dsdn_rpc_call *call = NULL;
     *said = (struct celestia_testimony){.answer = DSDN_DA_UNAVAILABLE};
-    int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
-    if (rc) return rc;
+    int rc = check_token_is_hidden(&c->endpoint, error); /* the witness of another source was not bound */
+    if (rc || (rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error))) return rc;
     rc = dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, error);
     if (!rc) rc = ask_height(rpc, &endpoint, height, NULL, &call, error);
     if (call && dsdn_rpc_done(call)) said->answer = dsdn_rpc_done(call)->meaning.answer;

@@ -37,7 +37,7 @@ struct arweave_export {
     struct arweave_server *server;
     struct arweave_wallet wallet;
     struct dsdn_buffer tags; /* for every transaction */
-    bool allow_private, keep_tags;
+    bool allow_private, allow_secrets, keep_tags;
     bool pay_again; /* recorded transactions that the server does not know are replaced */
     arweave_winston limit;
     int lock;

@@ -2,11 +2,13 @@
 #include "client/arweave/export.h"
 
 #include "client/folders/private.h"
+#include "client/outgoing/upload.h"
 #include "log/array.h"
 #include "sinks/arweave/manifest.h"
 #include "sinks/files/secrets.h"
 #include "sinks/gateway/http.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -80,7 +82,8 @@ static int check_privacy(struct arweave_export *x, const char *name, bool is_pub
         name);
 }
 
-static int check_not_secret(const struct arweave_stage *stage, const struct arweave_file *file,
+/* A stored key has lost its mode, and a wallet may be wrapped in any text. */
+static int check_not_key(const struct arweave_stage *stage, const struct arweave_file *file,
                             struct dsdn_error *error)
 {
     if (!file->name || !dsdn_key_guard_is_on() || file->data.len > ARWEAVE_WALLET_FILE_MAX) return DSDN_OK;
@@ -90,6 +93,27 @@ static int check_not_secret(const struct arweave_stage *stage, const struct arwe
     return dsdn_secret_in_copy(file->name, text) || dsdn_secret_has_web_key(text)
                ? dsdn_secret_refuse(file->name, error)
                : DSDN_OK;
+}
+
+static int read_stage(void *stage, uint64_t offset, void *bytes, size_t len)
+{
+    return arweave_stage_read(stage, (struct arweave_span){offset, len}, bytes, NULL);
+}
+
+/* `folder` is put before the names of the staged files. */
+static int check_secrets(const struct arweave_export *x, const char *folder, struct dsdn_error *error)
+{
+    struct outgoing o;
+    int rc = outgoing_upload_begin(&o, &x->server->client->options, x->allow_secrets, error);
+    for (size_t i = 0; i < x->cnt && !rc; i++) {
+        const struct arweave_span data = x->files[i].data;
+        char name[2 * FOLDER_KEY_CAP];
+        (void)snprintf(name, sizeof name, "%s%s", folder, x->files[i].name);
+        const struct file_content content = {
+            name, .fd = -1, .size = data.len, .at = data.at, .read = read_stage, .self = &x->server->stage};
+        rc = outgoing_upload_file(&o, &(struct outgoing_upload){.name = name, .content = content}, error);
+    }
+    return outgoing_end(&o, rc, error);
 }
 
 /* ---- files ---- */
@@ -104,7 +128,7 @@ static int add_staged(struct arweave_export *x, const struct source *source, str
                                   .data = {stage->len, source->size}};
     stage->len += source->size;
     if (source->name && !file->name) return arweave_no_memory(error);
-    int rc = check_not_secret(stage, file, error);
+    int rc = check_not_key(stage, file, error);
     return rc ? rc : choose_tags(x, source, &file->tags, error);
 }
 
@@ -136,9 +160,8 @@ int arweave_export_add_file(struct arweave_export *x, const char *file, const ui
     if (!rc) rc = arweave_stage_check_room(copying.stage, info.size, error);
     if (!rc) rc = dsdn_get_file(x->server->client, &get, NULL, error);
     if (copying.error.code) return client_fail(error, &copying.error);
-    return rc ? rc
-              : add_staged(x, &(struct source){.name = info.name, .type = info.type, .size = info.size},
-                           error);
+    if (!rc) rc = add_staged(x, &(struct source){.name = info.name, .type = info.type, .size = info.size}, error);
+    return rc ? rc : check_secrets(x, "", error);
 }
 
 /* ---- buckets ---- */
@@ -200,6 +223,9 @@ int arweave_export_add_place(struct arweave_export *x, struct folders *f, const 
     if (!rc) rc = arweave_stage_check_room(&x->server->stage, f->total, error);
     if (!rc) rc = folder_list(f, place, true, add_entry, &listing, error);
     if (!rc && !x->cnt) rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "there are no files to export");
+    char folder[FOLDER_KEY_CAP];
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(basename(place->key) - place->key), place->key);
+    if (!rc) rc = check_secrets(x, folder, error);
     return rc || !place->is_folder ? rc
                                    : add_staged(x, &(struct source){.type = ARWEAVE_MANIFEST_TYPE}, error);
 }

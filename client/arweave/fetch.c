@@ -32,12 +32,11 @@ static int fetch_transaction(const struct fetching *x, const json_t *json, struc
         return dsdn_fail(error, DSDN_E_SIGNATURE,
                          "the header that %s sent for %s is not what was signed; try another server",
                          x->server->shown, c->id);
-    if (verifiable && !arweave_signs_lengths(&c->header))
-        agent_warn(x->server->client,
-                   "warning: %s has format 1, whose signature lets a server cut or extend the data by about "
-                   "2 KiB; compare it with another server's copy",
-                   c->id);
-    if (!verifiable) rc = go_on_unverified(x, OTHER_SIGNATURE, error);
+    if (!verifiable)
+        rc = go_on_unverified(x, OTHER_SIGNATURE, error);
+    else if (!arweave_signs_lengths(&c->header))
+        rc = go_on_unverified(
+            x, "it has format 1, whose signature lets a server cut or extend the data by about 2 KiB", error);
     return rc ? rc
               : arweave_fetch_data(x->server, c->id, &c->header, arweave_member(json, "data"), true, error);
 }

@@ -42,6 +42,7 @@ int arweave_import_file(const struct arweave_import *job, struct dsdn_put_option
     if (!rc && is_folder(job, &content))
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "%s is a folder; import it to dsdn://BUCKET, or its manifest with --raw", job->id);
+    put.allow_secrets = true; /* it is public already */
     put.read = read_stage;
     put.self = &job->server->stage;
     put.size = content.data.len;

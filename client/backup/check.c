@@ -207,6 +207,31 @@ static int check_not_emptied(struct backup_choice *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static const char *reason_of_gap(const struct backup_result *result, const char *path)
+{
+    for (size_t i = 0; i + 1 < result->gaps.cnt; i += 2)
+        if (strcmp(result->gaps.items[i], path) == 0) return result->gaps.items[i + 1];
+    return NULL;
+}
+
+/* The next night will not mend such a gap, so the check does not wait until the last whole backup is overdue.
+ * If it finds one, that replaces any other fault. */
+static int check_databases(const struct backup_choice *c, int failed, struct dsdn_error *fault)
+{
+    const struct backup_record *record = &c->published;
+    for (size_t i = 0; i < record->result_cnt; i++) {
+        const struct backup_result *result = &record->results[i];
+        const bool is_recent = result->time_ms + BACKUP_OVERDUE_MS >= c->now_ms;
+        for (size_t k = 0; k < result->db_gaps.cnt; k += 2) {
+            const char *folder = result->db_gaps.items[k], *reason = reason_of_gap(result, folder);
+            const bool counts = c->plan.paths.cnt ? backup_paths_cover(&c->plan.paths, folder) : is_recent;
+            if (reason && counts && backup_record_find(record, folder) == result)
+                return dsdn_fail(fault, DSDN_E_INCOMPLETE, "the last backup lacks %.80s: %s", folder, reason);
+        }
+    }
+    return failed;
+}
+
 static int check_snapshot(struct checking *x, struct dsdn_error *error)
 {
     struct backup_night *night = &x->choice->night;
@@ -225,8 +250,7 @@ static int check_snapshot(struct checking *x, struct dsdn_error *error)
         x->is_measured = !rc;
         return rc;
     }
-    folder_warn(x->f, x->choice->top->name, "no file was measured or restored: %s", why.message);
-    return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "no file was measured or restored: %s", why.message);
 }
 
 /* ---- the standard ---- */
@@ -348,6 +372,7 @@ static int run_check(struct checking *x, struct dsdn_error *error)
     if (!rc) rc = backup_choice_begin(x->choice, x->stored.seen_ms, error);
     if (rc) return rc;
     int failed = backup_find_fulfilling(x->choice, &fault);
+    if (!x->f->stopped) failed = check_databases(x->choice, failed, &fault);
     const char *disputed = backup_dispute_warn(x->f, &x->choice->published, "/");
     if (disputed) failed = backup_dispute_fail(disputed, &fault);
     rc = find_present(x, error);

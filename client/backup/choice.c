@@ -245,7 +245,10 @@ int backup_choose(struct backup_choice *c, struct dsdn_error *error)
     if (!rc || c->f->stopped) return rc;
     folder_warn(c->f, c->top->name, "the newest snapshot is taken, since none passes the check: %s",
                 error->message);
-    return backup_night_open(c, newest, NULL, &c->night, error);
+    rc = backup_night_open(c, newest, NULL, &c->night, error);
+    if (!rc && backup_record_is_of(&c->night.record, c->night.name) && !judge_results(c, &c->altered))
+        c->altered.code = DSDN_OK;
+    return rc;
 }
 
 int backup_choose_at(struct backup_choice *c, const char *name, uint64_t time_ms, struct dsdn_error *error)

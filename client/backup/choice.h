@@ -36,6 +36,7 @@ struct backup_choice {
     struct bucket_history history;
     struct recovery seals;
     struct backup_night night; /* the chosen one */
+    struct dsdn_error altered; /* after backup_choose: why its files are not what its run has stored */
 };
 
 /* backup_choice_begin reads the head, and the seals that are recent or from that time on. */

@@ -147,8 +147,7 @@ static void widen_to_obstacle(const struct backup_scan *s, char *folder)
     }
 }
 
-/* What a program has written into the bare mount point must not replace the disk's files. */
-static int hold(struct backup_scan *s, char *folder, struct dsdn_error *error)
+int backup_guard_hold(struct backup_scan *s, char *folder, struct dsdn_error *error)
 {
     char path[BACKUP_PATH_CAP];
     size_t cnt = 0;
@@ -167,6 +166,7 @@ static int hold(struct backup_scan *s, char *folder, struct dsdn_error *error)
                                   error);
 }
 
+/* What a program has written into the bare mount point must not replace the disk's files. */
 static int guard_mount(struct backup_scan *s, const char *mount, bool had_files, struct dsdn_error *error)
 {
     char name[FOLDER_KEY_CAP];
@@ -180,7 +180,7 @@ static int guard_mount(struct backup_scan *s, const char *mount, bool had_files,
     word_list_add(&s->result->mounts, "%s", mount);
     if (backup_paths_cover(&s->held, mount)) return DSDN_OK;
     folder_report(s->f, FOLDER_FAILED, mount, UNMOUNTED, 0);
-    return hold(s, name, error);
+    return backup_guard_hold(s, name, error);
 }
 
 static int guard_folder(struct backup_scan *s, struct dsdn_error *error)
@@ -192,6 +192,7 @@ static int guard_folder(struct backup_scan *s, struct dsdn_error *error)
     if (!rc) rc = guard_path(s, &m, error);
     for (size_t i = 0; i < m.mounts.cnt && !rc; i++)
         rc = guard_mount(s, m.mounts.items[i], i < m.certain_cnt, error);
+    if (!rc) rc = backup_guard_databases(s, error);
     if (s->held.cnt) folder_items_sort(&s->unlisted);
     word_list_free(&m.mounts);
     return rc;
@@ -263,7 +264,8 @@ int backup_guard_keep_earlier(const struct backup_scan *s, struct dsdn_error *er
     result->disk = earlier->disk ? strdup(earlier->disk) : NULL;
     word_list_free(&result->mounts);
     recall_mounts(s, &result->mounts);
-    bool is_copied = replace_words(&result->left_out, &earlier->left_out) &&
+    backup_inherit_db_gaps(s, true);
+    bool is_copied = !result->db_gaps.failed && replace_words(&result->left_out, &earlier->left_out) &&
                      replace_words(&result->told, &earlier->told) &&
                      replace_words(&result->overlays, &earlier->overlays);
     return is_copied && !result->mounts.failed && !result->disk == !earlier->disk ? DSDN_OK

@@ -27,6 +27,7 @@ void backup_result_free(struct backup_result *result)
     free(result->tree);
     free(result->databases);
     word_list_free(&result->gaps);
+    word_list_free(&result->db_gaps);
     word_list_free(&result->mounts);
     word_list_free(&result->overlays);
     word_list_free(&result->left_out);
@@ -129,6 +130,7 @@ static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
                                              {"digest", NUMBER, OF_RESULT(digest)},
                                              {"gaps", NUMBER, OF_RESULT(gap_cnt)},
                                              {"gap", LIST, OF_RESULT(gaps)},
+                                             {"database-gap", LIST, OF_RESULT(db_gaps)},
                                              {"altered", FLAG, OF_RESULT(altered)},
                                              {"survey", FLAG, OF_RESULT(has_survey)},
                                              {"forced", FLAG, OF_RESULT(forced)},

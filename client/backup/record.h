@@ -25,8 +25,9 @@ struct backup_result {
     uint64_t time_ms;
     uint64_t digest; /* of its entries (stock.h) */
     uint64_t gap_cnt;
-    struct word_list gaps; /* for the first of them, the path and then the reason */
-    bool altered;          /* its entries are no longer what a run of the plan has left */
+    struct word_list gaps;    /* for the first of them, the path and then the reason */
+    struct word_list db_gaps; /* for each database among them: its folder, and the snapshot before, or "" */
+    bool altered;             /* its entries are no longer what a run of the plan has left */
 
     /* What the scan of the path has found (scan.h).  Release 0.3.0 did not record it. */
     bool has_survey;

@@ -119,7 +119,7 @@ static int store_scanned(struct running *r, struct backup_scan *scan, struct dsd
     if (rc) return rc;
     backup_guard_after(scan);
     backup_writer_settle(&r->writer, scan);
-    return DSDN_OK;
+    return backup_check_databases(scan, error);
 }
 
 /* The failure becomes a gap, unless it would hit the other paths too. */
@@ -142,6 +142,15 @@ static bool repeats_warnings(const struct backup_job *j)
     return o->dry_run || j->kind == BACKUP_EDIT || (j->kind == BACKUP_ONCE && !o->quiet);
 }
 
+static int open_bucket(const struct running *r, struct dsdn_error *error)
+{
+    const struct backup_job *j = r->job;
+    char address[sizeof FOLDER_SCHEME + BUCKET_NAME_MAX];
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s", j->top->name);
+    const int rc = folder_resolve(j->f, address, FOLDER_NEW, j->top, error);
+    return rc || j->top->bucket ? rc : folder_prepare_bucket(j->f, j->top, &r->bucket, NULL, 0, 1, error);
+}
+
 static int scan_and_store(struct running *r, struct dsdn_error *error)
 {
     const struct backup_job *j = r->job;
@@ -157,6 +166,8 @@ static int scan_and_store(struct running *r, struct dsdn_error *error)
         rc = backup_flush(j->f, error);
     else if (rc && (rc != DSDN_E_EXISTS || !has_company(r) || r->attempt >= ATTEMPTS_FOR_GAPS))
         rc = keep_last_copy(&scan, rc, error);
+    /* A mistyped path makes no bucket, but the check must learn of a database. */
+    if (!rc && r->result.db_gaps.cnt && !j->top->bucket && !j->f->options.dry_run) rc = open_bucket(r, error);
     backup_scan_free(&scan);
     return rc;
 }

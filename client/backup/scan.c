@@ -91,16 +91,15 @@ int backup_scan_path(struct backup_scan *s, struct dsdn_error *error)
     static const struct backup_result none;
     const struct backup_result *covering = backup_record_find(s->record, s->result->path);
     struct listener listener = {s, s->f->witness};
-    struct stat st;
     struct timespec now;
     clock_gettime(CLOCK_REALTIME_COARSE, &now); /* no file gets an earlier time from now on */
     s->result->begun_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
     s->earlier = covering && strcmp(covering->path, s->result->path) == 0 ? covering : &none;
     folder_tree_init(&s->tree, s->f, s->result->path);
-    int rc = open_path(s, &st, error);
+    int rc = open_path(s, &s->opened, error);
     if (rc) return rc;
     s->f->witness = (struct folder_witness){&listener, pass_failure, defer_warning};
-    rc = list_items(s, &st, error);
+    rc = list_items(s, &s->opened, error);
     s->f->witness = listener.outer;
     return rc || !s->warnings.failed ? rc : backup_no_memory(error);
 }
@@ -114,6 +113,7 @@ void backup_scan_free(struct backup_scan *s)
     folder_items_free(&s->stored);
     word_list_free(&s->warnings);
     word_list_free(&s->held);
+    backup_free_databases(s);
 }
 
 /* ---- the path as it was ---- */

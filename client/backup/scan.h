@@ -2,10 +2,11 @@
  * and warnings.
  *
  *     backup_scan_path(&s, error);         lists the path
- *     backup_guard(&s, error);             keeps the last copy of what only seems to be deleted
+ *     backup_guard(&s, error);             keeps the last copy of what only seems to be deleted, or is in use
  *     backup_name_omissions(&s, error);    says what is not stored
  *     ...                                  the engine
  *     backup_guard_after(&s);
+ *     backup_check_databases(&s, error);
  *     backup_scan_free(&s);
  *
  * The steps compare the path with the record, and fill the new result.  Only if they find a change do they
@@ -31,6 +32,7 @@ struct backup_scan {
     const struct backup_result *earlier; /* of just this path; an empty one if there is none */
     char prefix[PATH_MAX + 1];           /* of the items' names */
     char real_path[PATH_MAX];
+    struct stat opened;        /* the path, before it was listed */
     struct folder_place place; /* where the plain engine has the folder */
     struct folder_tree tree;
     struct folder_items items, unlisted; /* sorted */
@@ -38,6 +40,8 @@ struct backup_scan {
     struct word_list held;               /* absolute paths that keep their last copy */
     struct folder_items stored;          /* after backup_scan_stored */
     bool has_stored, lacks_stored;       /* the second: restic could not list all of it */
+    struct watched_database *databases;
+    size_t database_cnt, database_cap;
 };
 
 /* ---- scan.c ---- */
@@ -60,10 +64,22 @@ bool backup_scan_excludes_all(const struct backup_scan *s, const char *folder);
 /* USAGE: the whole path keeps its last copy.  A folder that does is reported as failed, and becomes unlisted.
  */
 int backup_guard(struct backup_scan *s, struct dsdn_error *error);
+/* Takes a folder out of the items, so that it keeps its last copy.  It changes the name. */
+int backup_guard_hold(struct backup_scan *s, char *folder, struct dsdn_error *error);
 /* Reports a file system that was unmounted while the engine ran. */
 void backup_guard_after(const struct backup_scan *s);
 /* If the path has failed, its result goes on describing the last copy. */
 int backup_guard_keep_earlier(const struct backup_scan *s, struct dsdn_error *error);
+
+/* ---- db_gaps.c ---- */
+
+/* A part of backup_guard, and it fails in the same way. */
+int backup_guard_databases(struct backup_scan *s, struct dsdn_error *error);
+/* Reports the databases that have changed since the scan. */
+int backup_check_databases(const struct backup_scan *s, struct dsdn_error *error);
+/* A database stays a gap while its folder is held, or its path fails. */
+void backup_inherit_db_gaps(const struct backup_scan *s, bool has_path_failed);
+void backup_free_databases(struct backup_scan *s);
 
 /* ---- omissions.c ---- */
 

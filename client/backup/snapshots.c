@@ -90,6 +90,28 @@ bool backup_has_expired(const struct bucket_history *h, const struct bucket_snap
            snapshot != backup_newest_before(h, UINT64_MAX, false);
 }
 
+/* The record is written before its snapshot, which may then have failed.  Names sort by their time. */
+static const struct bucket_snapshot *last_until(const struct bucket_history *h, const char *name)
+{
+    const struct bucket_snapshot *last = NULL;
+    struct backup_label label;
+    for (size_t i = 0; i < h->snapshot_cnt; i++) {
+        const struct bucket_snapshot *s = &h->snapshots[i];
+        if (strcmp(s->name, name) > 0 || !backup_name_read(s->name, &label)) continue;
+        if (!last || strcmp(s->name, last->name) > 0) last = s;
+    }
+    return last;
+}
+
+static bool precedes_db_gap(const struct bucket_history *h, const struct bucket_snapshot *snapshot,
+                            const struct backup_record *record)
+{
+    for (size_t i = 0; i < record->result_cnt; i++)
+        for (size_t k = 1; k < record->results[i].db_gaps.cnt; k += 2)
+            if (last_until(h, record->results[i].db_gaps.items[k]) == snapshot) return true;
+    return false;
+}
+
 int backup_delete_expired(struct folders *f, struct bucket *bucket, uint64_t *deleted,
                           struct dsdn_error *error)
 {
@@ -101,6 +123,7 @@ int backup_delete_expired(struct folders *f, struct bucket *bucket, uint64_t *de
     for (size_t i = 0; i < h.snapshot_cnt && !rc; i++) {
         if (!backup_has_expired(&h, &h.snapshots[i], h.now_ms)) continue;
         if (backup_dispute_keeps(&record, h.snapshots[i].name)) continue;
+        if (precedes_db_gap(&h, &h.snapshots[i], &record)) continue;
         FOLDER_AWAIT(rc, f, error, bucket_snapshot_delete(bucket, h.snapshots[i].name, NULL, error));
         *deleted += !rc;
     }

@@ -28,7 +28,7 @@ bool backup_has_expired(const struct bucket_history *history, const struct bucke
                         uint64_t now_ms);
 
 /* backup_delete_expired goes by the log's time, and returns once the log has the deletions.  It spares the
- * snapshots that a dispute keeps. */
+ * snapshots that a dispute keeps, and the last one before a database became a gap. */
 int backup_delete_expired(struct folders *f, struct bucket *bucket, uint64_t *deleted,
                           struct dsdn_error *error);
 

@@ -1,6 +1,7 @@
 #include "client/buckets/bucket_health.h"
 
 #include "client/buckets/bucket_lock.h"
+#include "client/buckets/damage.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
 #include "sinks/buckets/survey_places.h"
@@ -78,10 +79,13 @@ static bool is_weaker(struct chunk_health a, struct chunk_health b)
 static int judge_chunks(struct dsdn *a, const struct chunk_list *list, struct dsdn_text *json,
                         struct dsdn_error *error)
 {
-    struct chunk_health *health = NULL, weakest = {0, 0};
+    struct chunk_health *health = NULL, weakest = {};
+    bool is_denied = false;
     int rc = client_chunks_health(a, list, &health, error);
-    for (uint32_t i = 0; !rc && i < list->cnt; i++)
+    for (uint32_t i = 0; !rc && i < list->cnt; i++) {
         if (!i || is_weaker(health[i], weakest)) weakest = health[i];
+        is_denied |= health[i].is_denied;
+    }
     free(health);
     if (rc) return rc;
     dsdn_text_member_u64(json, "copies", weakest.copies);
@@ -93,7 +97,10 @@ static int judge_chunks(struct dsdn *a, const struct chunk_list *list, struct ds
         agent_warn(a,
                    TR(a, "warning: some data of the backup has only %u of %u copies on nodes that respond"),
                    weakest.copies, weakest.wanted);
-    return DSDN_OK;
+    if (!is_denied) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "a node has lost the copy that it was asked for as a sample; `dsdn bucket verify BUCKET "
+                     "--read-data` reads all copies");
 }
 
 static int need_entries(struct client_space *s, struct bucket_cursor *cursor, struct bucket_needs *needs,
@@ -119,6 +126,8 @@ int client_health_of_state(struct client_space *s, struct bucket *state, struct 
                              : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of packs");
     if (!rc) rc = client_chunks_of_needs(s, bucket_id(state), needs, &list, error);
     if (!rc) rc = judge_chunks(s->client, &list, json, error);
+    const int damaged = damage_check(s, rc ? NULL : error);
+    if (!rc) rc = damaged;
     if (cursor) bucket_cursor_free(cursor);
     if (needs) bucket_needs_free(needs);
     free(list.keys);

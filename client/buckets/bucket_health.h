@@ -11,9 +11,10 @@
 int client_bucket_verify(struct client_space *s, struct bucket *bucket, struct bucket_usage *usage,
                          struct dsdn_error *error);
 
-/* These two warn if the weakest chunk lacks copies, and fail with INCOMPLETE if it cannot be read.  They add
- * its figures to `json`.  The first covers all entries of one state of a bucket.  The second needs no key,
- * and covers what the log locks until that time or longer. */
+/* These two warn if the weakest chunk lacks copies, and add its figures to `json`.  INCOMPLETE: it cannot be
+ * read, or a holder has lost the one copy that it was asked for.  The first covers all entries of one state
+ * of a bucket, and also fails for what the space has met (damage.h).  The second needs no key, and covers
+ * what the log locks until that time or longer. */
 int client_health_of_state(struct client_space *s, struct bucket *state, struct dsdn_text *json,
                            struct dsdn_error *error);
 int client_health_of_lock(struct dsdn *a, const struct bucket_id *bucket, uint64_t until_ms,

@@ -105,7 +105,7 @@ static void put_usage(struct dsdn_text *t, const struct bucket_usage *u)
 static void print_layout(const struct report *r, const struct bucket_settings *b)
 {
     const struct bucket_features *f = &b->features;
-    report_line(r, TR(r, "format:      %u"), b->format1 ? 1U : 2U);
+    report_line(r, TR(r, "format:      %u"), bucket_format(b));
     if (f->erasure.data)
         report_line(r, TR(r, "erasure:     %u+%u; small writes have %u copies until they are merged"), f->erasure.data, f->erasure.parity, bucket_copies(b));
     else

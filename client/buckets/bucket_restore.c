@@ -188,17 +188,30 @@ static int check_found(const struct restoration *r, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static void note_undo(struct restoration *r)
+/* Without history and versions, only a snapshot keeps what the restore replaces. */
+static int keep_present(struct restoration *r, struct dsdn_error *error)
+{
+    const struct dsdn *a = r->space->client;
+    uint64_t serial;
+    int rc;
+    (void)snprintf(r->undo, sizeof r->undo, "before-restore-%" PRIu64, generation_of(r->space, r->bucket));
+    if (is_dry(r)) return DSDN_OK;
+    CLIENT_SPACE_AWAIT(rc, r->space, error, bucket_snapshot_create(r->bucket, r->undo, &serial, error));
+    if (rc || (rc = publish(r, error))) return rc;
+    agent_warn(a, TR(a, "the bucket keeps no history, so its present files stay in the snapshot %s, which costs rent until you delete it"), r->undo);
+    return DSDN_OK;
+}
+
+static int prepare_undo(struct restoration *r, enum restore_mode mode, struct dsdn_error *error)
 {
     const struct bucket_settings *now = bucket_settings(r->bucket);
-    const struct dsdn *a = r->space->client;
     if (now->keep_ms)
         (void)snprintf(r->undo, sizeof r->undo, "commit:%" PRIu64, generation_of(r->space, r->bucket));
     else if (now->features.versioning)
         event_time(clock_time() - 1, r->undo, sizeof r->undo);
-    else
-        agent_warn(a, "%s",
-                   TR(a, "warning: the bucket keeps neither history nor versions, so this cannot be undone"));
+    else if (mode != RESTORE_MISSING) /* which replaces nothing */
+        return keep_present(r, error);
+    return DSDN_OK;
 }
 
 /* The data matters more than a tier that the network can no longer give. */
@@ -220,9 +233,9 @@ static int commit(struct restoration *r, const struct restore_request *request,
     struct client_space *s = r->space;
     bool creates = bucket_settings(r->bucket)->deleted;
     if (!creates && !r->restored && !r->deleted) return DSDN_OK;
-    if (!creates) note_undo(r);
-    if (is_dry(r)) return DSDN_OK;
-    int rc = fund(r, settings, copied_bytes, r->restored + r->deleted, error);
+    int rc = creates ? DSDN_OK : prepare_undo(r, request->mode, error);
+    if (rc || is_dry(r)) return rc;
+    rc = fund(r, settings, copied_bytes, r->restored + r->deleted, error);
     if (!rc) rc = client_space_turn(s, error); /* the new versions are dated after `undo` */
     if (!rc && creates) rc = create_again(s, *settings, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_restore(r->bucket, request, copied_bytes, NULL, error));

@@ -30,6 +30,7 @@ int client_chunks_status(struct dsdn *client, const struct chunk_list *list,
 /* As in struct dsdn_file_status.  A piece has the figures of its stripe. */
 struct chunk_health {
     uint32_t copies, wanted;
+    bool is_denied; /* a holder responds, and says that it lacks its copy */
 };
 /* The same survey within a call, in which a space may be open.  *health gets an item for each chunk, and is
  * for free() whatever the result. */

@@ -2,6 +2,7 @@
 #include "client/buckets/space.h"
 
 #include "client/buckets/bucket_lock.h"
+#include "client/buckets/damage.h"
 #include "client/buckets/space_as.h"
 #include "client/buckets/space_rent.h"
 #include "client/light.h"
@@ -37,6 +38,7 @@ struct client_space_loop {
     uint64_t mark, progress_ms; /* a sum of counters, and when it last changed */
     uint64_t waited_ms;         /* when the last wait ended */
     char told[sizeof((struct dsdn_error *)0)->message];
+    struct damage damage;
 };
 
 /* ---- callbacks ---- */
@@ -122,6 +124,7 @@ static int open_remote(struct client_space *s, struct dsdn_error *error)
     if (s->options.writes && (rc = light_check_writing(&a->follower, error))) return rc;
     agent_close_transfers(a); /* an outer call's have another key */
     if ((rc = agent_open_transfers_as(a, &s->key, true, error))) return rc;
+    if (s->options.nodes_only) damage_watch(&s->loop->damage, a);
     const struct remote_options options = {.follower = &a->follower,
                                            .transfers = a->transfers.client,
                                            .live = is_live,
@@ -157,6 +160,7 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
                                           .with_deleted = s->options.with_deleted,
                                           .public_network = s->client->follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
                                           .flushes = true,
+                                          .accepts_loss = s->options.accepts_loss,
                                           .writer = s->writer};
     return space_open(&options, &s->space, error);
 }
@@ -260,8 +264,14 @@ void client_space_close(struct client_space *s)
     waker_close(&s->loop->waker);
     if (s->loop->lock >= 0) close(s->loop->lock);
     dsdn_sign_wipe(&s->key);
+    free(s->loop->damage.copies);
     free(s->loop);
     free(s);
+}
+
+const struct damage *client_space_damage(const struct client_space *s)
+{
+    return &s->loop->damage;
 }
 
 /* ---- the loop ---- */

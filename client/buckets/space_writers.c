@@ -160,6 +160,7 @@ static const struct bucket_settings *find_unconfirmed(const struct inquiry *q)
     static const struct bucket_writer nobody;
     for (size_t i = 0; i < q->bucket_cnt; i++) {
         const struct bucket_settings *b = bucket_settings(q->buckets[i]);
+        if (q->query->takes_over && b->tail.origin) continue;
         if (!is_same_writer(&b->writer, &nobody) && !is_same_writer(&b->writer, &q->own) &&
             !has_answered(q, &b->writer))
             return b;

@@ -18,6 +18,7 @@ struct writers_query {
     /* If set, it is called for each gateway that has been flushed, with its directory or URL. */
     void (*flushed)(void *self, const struct bucket_writer *writer, const char *place);
     void *self;
+    bool takes_over; /* the caller then recovers the bucket's tail, so a writer that has one need not answer */
 };
 
 /* What a command that reads does not see in its own space. */

@@ -36,7 +36,7 @@ static int store_bytes(struct dsdn *a, const char *name, struct dsdn_view bytes,
                                          .copies = terms->copies,
                                          .days = terms->days};
     return terms->confirmed ? client_upload_for_workload(a, &(struct upload_file){&put, object, NULL}, 1, error)
-                            : dsdn_put_file(a, &put, object, error);
+                            : client_upload_checked(a, &put, object, error);
 }
 
 enum { POINTER_EVENTS = 3, POINTER_PAYLOAD_MAX = 256 };

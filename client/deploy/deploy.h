@@ -37,11 +37,13 @@ struct deploy_options {
     bool is_public; /* as `visibility: public` in dsdn.yaml */
     bool force;     /* replaces another project, and publishes what looks broken, unbuilt or secret */
     bool refresh;   /* see struct image_builder */
-    struct privacy *privacy; /* the nodes that may run a service or a private program; NULL: none were named */
+    struct privacy *privacy; /* who may run a service or a private program; NULL: nobody was named */
 
     void *self;
     /* Asked if neither is_public nor dsdn.yaml decides, unless the deployment exists and is private.  NULL: no. */
     bool (*may_publish)(void *self, const char *name);
+    /* Puts a question about an operator that would get a service.  NULL: nobody can be asked. */
+    bool (*ask)(void *self, const char *question);
     /* Each stage is reported once, in order.  NULL: its line goes to the client's `progress`, as a milestone. */
     void (*stage)(void *self, enum deploy_stage stage, const char *line);
     /* Called around the routine steps of a deployment, whose progress and plain notices may be hidden.  May be NULL. */

@@ -1,326 +1,177 @@
 #include "client/deploy/outgoing.h"
 
-#include "client/deploy/intent.h"
 #include "client/deploy/layout.h"
+#include "client/deploy/project.h"
 #include "client/images/context.h"
-#include "sinks/files/secrets.h"
-#include "views/report.h"
+#include "client/work/run_secrets.h"
 
 #include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
-enum { FINDINGS_NAMED = 50, REASON_CAP = 300, LINE_LEN = 1000 };
+/* ---- images ---- */
 
-#define LEAVE_OUT "list it in " EXCLUSIONS_FILE
-#define ALLOW     "under `" CONTEXT_SETTING "` in " INTENT_FILE
-
-/* ---- findings ---- */
-
-/* The first refusal becomes the error.  The others are named too, so that one attempt shows them all. */
-static void report(struct outgoing *o, bool refuses, const char *name, const char *reason, const char *remedy)
-{
-    const struct dsdn *a = o->around.client;
-    if (refuses && !o->refusal.code)
-        dsdn_fail(&o->refusal, DSDN_E_USAGE, "%.150s%s; %s", name, reason, remedy);
-    else if (o->finding_cnt++ < FINDINGS_NAMED)
-        agent_warn(a, TR(a, "warning: %s%s; %s"), name, reason, remedy);
-}
-
-static bool is_allowed(const struct outgoing *o, const char *name)
-{
-    return o->around.allowed && exclusions_match(o->around.allowed, name + (*name == '/'));
-}
-
-/* ---- what the running version has ---- */
-
-void outgoing_set_layer(struct outgoing *o, size_t layer)
-{
-    free(o->earlier_values);
-    o->earlier_values = NULL;
-    o->lacks_earlier = false;
-    o->layer = layer;
-}
-
-/* A version that cannot be read excuses nothing. */
-static int open_earlier(struct outgoing *o, const struct layer_files **files, struct dsdn_error *error)
-{
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    const struct dsdn *a = o->around.client;
-    *files = NULL;
-    if (!o->earlier.open || o->lacks_earlier) return DSDN_OK;
-    const int rc = o->earlier.open(o->earlier.self, o->layer, files, &why);
-    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
-    if (rc) agent_warn(a, TR(a, "warning: cannot read the files of the deployed version: %s"), why.message);
-    if (rc) *files = NULL;
-    o->lacks_earlier = !*files;
-    return DSDN_OK;
-}
-
-static int earlier_has_file(struct outgoing *o, const struct file_content *content, bool *has,
-                            struct dsdn_error *error)
-{
-    const struct layer_files *files;
-    int rc = open_earlier(o, &files, error);
-    *has = false;
-    for (size_t i = 0; !rc && files && i < files->cnt && !*has; i++)
-        rc = file_content_equals(content, &files->files[i].content, has, error);
-    return rc;
-}
-
-/* The file that had a value may have been edited or renamed, so all are searched. */
-static int search_earlier(struct outgoing *o, struct dsdn_error *error)
-{
-    const struct word_list *texts = &o->around.values.texts;
-    const struct layer_files *files;
-    if (o->earlier_values) return DSDN_OK;
-    if (!(o->earlier_values = calloc(texts->cnt, sizeof *o->earlier_values)))
-        return dsdn_fail_errno(error, ENOMEM, "searching for secrets");
-    int rc = open_earlier(o, &files, error);
-    for (size_t i = 0; !rc && files && i < files->cnt; i++)
-        rc = file_content_search(&files->files[i].content, (const char *const *)texts->items, texts->cnt,
-                                 o->earlier_values, error);
-    return rc;
-}
-
-/* ---- files of credentials ---- */
-
-static int holds_own_key(const struct outgoing_file *f, bool *holds, struct dsdn_error *error)
-{
-    uint8_t text[DSDN_SECRET_FILE_MAX];
-    const struct file_content *c = &f->content;
-    const bool is_whole_file = !c->bytes && !c->at && !c->tail_len;
-    *holds = false;
-    if (!dsdn_secret_fits(c->size)) return DSDN_OK;
-    const int rc = file_content_read(c, 0, text, (size_t)c->size, error);
-    *holds = !rc && (is_whole_file ? dsdn_secret_in_file(c->fd, f->other_name ? f->other_name : f->name)
-                                   : dsdn_secret_in_text((struct dsdn_view){text, (size_t)c->size}));
-    explicit_bzero(text, sizeof text);
-    return rc;
-}
-
-/* These have no dsdn.yaml, so only --force overrides. */
-static void report_without_project(struct outgoing *o, const char *name, const char *reason)
-{
-    if (o->force)
-        report(o, false, name, reason, "it becomes public, so change that secret");
-    else if (o->is_base)
-        report(o, true, name, reason, "a base is public, so take it out, or publish it anyway with --force");
-    else
-        report(o, true, name, reason,
-               "all of a run is public, so use --local or --on, or publish it anyway with --force");
-}
-
-static void report_public_credential(struct outgoing *o, const char *name, enum credential kind,
-                                     const char *reason)
-{
-    if (o->is_run || o->is_base)
-        report_without_project(o, name, reason);
-    else if (kind == CREDENTIAL_PRIVATE_KEY)
-        report(o, true, name, reason, "move it out of the project, or " LEAVE_OUT);
-    else
-        report(o, !o->force, name, reason,
-               o->force ? LEAVE_OUT : LEAVE_OUT ", or publish anyway with --force");
-}
-
-/* Such as example.env.  A site has no use for one, and the values of .env are sought in it anyway. */
-static bool is_settings_template(const struct outgoing *o, const struct outgoing_file *f)
-{
-    const char *name = layout_last_part(f->name);
-    return !o->is_site && strstr(name, "env") && secrets_is_template(name);
-}
-
-/* `COPY . .` takes these along.  Other authors' images have harmless ones, so this only warns. */
-static void check_foreign_name(struct outgoing *o, const struct outgoing_file *f)
-{
-    const char *name = layout_last_part(f->name);
-    const bool is_login = strstr(f->name, "/.ssh/id_") && strcmp(layout_extension(name), ".pub") != 0;
-    if (o->audience == OUTGOING_PUBLIC && f->content.size && (is_login || secrets_is_dotenv(name)))
-        report(o, false, f->name, ": it seems to hold keys or passwords",
-               "it becomes public, so change any that are yours");
-}
-
-static int check_credential(struct outgoing *o, const struct outgoing_file *f, bool *found,
-                            struct dsdn_error *error)
-{
-    enum credential kind;
-    bool is_own_key, is_running = false;
-    int rc = holds_own_key(f, &is_own_key, error);
-    if (!rc && is_own_key && o->audience == OUTGOING_PUBLIC) return dsdn_secret_refuse(f->name, error);
-    if (!rc) rc = secrets_examine((const char *[]){f->name, f->other_name, NULL}, &f->content, &kind, error);
-    if (!rc && kind == CREDENTIAL_LIKELY && is_settings_template(o, f)) kind = CREDENTIAL_NONE;
-    if (rc || !(*found = kind || is_own_key)) return rc;
-    const char *reason =
-        kind == CREDENTIAL_PRIVATE_KEY ? " has a private key" : ": it seems to hold keys or passwords";
-    if (o->audience == OUTGOING_PUBLIC)
-        report_public_credential(o, f->name, kind, reason);
-    else if (o->audience == OUTGOING_CHOSEN)
-        report(o, false, f->name, reason, "it is sent, encrypted");
-    else if (!(rc = earlier_has_file(o, &f->content, &is_running, error)))
-        report(o, !is_running, f->name, reason,
-               is_running ? "nodes have it already, so change that secret and " LEAVE_OUT
-                            ", or list it " ALLOW
-                          : LEAVE_OUT ", or " ALLOW " if nodes may read it");
-    return rc;
-}
-
-/* ---- the values of .env ---- */
-
-/* Manuals quote the usual lines of a .env, and other authors' files have all kinds of words. */
-static bool counts_in(const struct outgoing *o, const struct outgoing_file *f, size_t value)
-{
-    const struct secret_values *values = &o->around.values;
-    if (secrets_is_whole_file(values, value))
-        return (o->is_site && o->is_built) ||
-               (f->content.size == strlen(values->texts.items[value]) && !is_settings_template(o, f));
-    return !f->is_foreign || !secrets_is_word(values, value);
-}
-
-static void report_value(struct outgoing *o, const char *name, size_t value)
-{
-    char reason[REASON_CAP];
-    (void)snprintf(reason, sizeof reason, " has %.120s", o->around.values.labels.items[value]);
-    if (o->audience == OUTGOING_CHOSEN && !o->is_built)
-        report(o, false, name, reason, "it is sent, encrypted");
-    else if (o->is_run || o->is_base)
-        report_without_project(o, name, reason);
-    else if (o->earlier_values[value])
-        report(
-            o, false, name, reason,
-            "nodes have it already, so change that secret and take it out of the file, or list the file " ALLOW);
-    else
-        report(o, true, name, reason, "take it out, or if others may read it, list the file " ALLOW);
-}
-
-/* It reports one value, and prefers one that the running version lacks. */
-static int check_values(struct outgoing *o, const struct outgoing_file *f, bool *found,
+/* A project's own layer has its files under their names. */
+static int check_source(struct outgoing *o, const char *root, const struct layer_file *file,
                         struct dsdn_error *error)
 {
-    const struct word_list *texts = &o->around.values.texts;
-    size_t worst = texts->cnt;
-    if (!texts->cnt) return DSDN_OK;
-    bool *has = calloc(texts->cnt, sizeof *has);
-    if (!has) return dsdn_fail_errno(error, ENOMEM, "searching for secrets");
-    for (size_t i = 0; i < texts->cnt; i++) has[i] = !counts_in(o, f, i); /* which is then not sought */
-    int rc = file_content_search(&f->content, (const char *const *)texts->items, texts->cnt, has, error);
-    for (size_t i = 0; !rc && i < texts->cnt; i++) {
-        if (!has[i] || !counts_in(o, f, i) || (rc = search_earlier(o, error))) continue;
-        if (worst == texts->cnt || (o->earlier_values[worst] && !o->earlier_values[i])) worst = i;
-    }
-    free(has);
-    if (rc || worst == texts->cnt) return rc;
-    *found = true;
-    report_value(o, f->name, worst);
-    return DSDN_OK;
+    static const char app[] = LOCAL_APP_FOLDER "/";
+    char path[PATH_MAX], real[PATH_MAX];
+    if (strncmp(file->path, app, strlen(app)) != 0) return DSDN_OK; /* a helper of ours */
+    struct outgoing_file f = {.name = file->path + strlen(app), .content = file->content};
+    const size_t len = strlen(root);
+    f.is_named = client_path(root, f.name, path, NULL) || !realpath(path, real); /* a compiled program */
+    if (!f.is_named && strncmp(real, root, len) == 0 && real[len] == '/') f.other_name = real + len + 1;
+    return outgoing_file(o, &f, error);
 }
 
-/* ---- ignored files, and working files ---- */
-
-static bool is_working_file(const char *name)
+static int check_copy(struct outgoing *o, const struct layer_file *file, bool has_local_packages,
+                      struct dsdn_error *error)
 {
-    static const char *const extensions[] = {".bak", ".conf", ".db",     ".dump",    ".ini",
-                                             ".log", ".old",  ".orig",   ".php",     ".sql",
-                                             ".swp", ".save", ".sqlite", ".sqlite3", NULL};
-    return layout_is_one_of(layout_extension(name), extensions) || name[strlen(name) - 1] == '~' ||
-           strstr(name, ".sql.gz");
+    const char *name;
+    const int rc = surroundings_trace(&o->around, file->path, &file->content, &name, error);
+    if (rc || (!name && !has_local_packages && layer_path_is_installed(file->path))) return rc;
+    return outgoing_file(o,
+                         &(struct outgoing_file){.name = name ? name : file->path,
+                                                 .other_name = name ? file->path : NULL,
+                                                 .content = file->content,
+                                                 .is_foreign = !name,
+                                                 .is_named = name && *name == '/'},
+                         error);
 }
 
-/* Without a build, a script that Git ignores is likelier to hold settings. */
-static bool is_compiled_asset(const struct outgoing *o, const char *name)
+/* Packages from a registry cannot have the user's secrets, so their layer is read only if some are local.
+ * The last layer comes first, because it shows whether the project has archives of packages. */
+static int check_image(struct outgoing *o, const struct local_image *image, struct dsdn_error *error)
 {
-    static const char *const assets[] = {".css", ".map", ".wasm", NULL}, *const scripts[] = {".js", ".mjs",
-                                                                                             NULL};
-    return layout_is_one_of(layout_extension(name), assets) ||
-           (o->is_built && layout_is_one_of(layout_extension(name), scripts));
-}
-
-static void note(struct word_list *names, const char *name, size_t len)
-{
-    const char *last = names->cnt ? names->items[names->cnt - 1] : "";
-    if (strlen(last) != len || strncmp(last, name, len) != 0) word_list_add(names, "%.*s", (int)len, name);
-}
-
-/* A site may offer a dump or a log on purpose, and Git also ignores generated files.  So a public file is
- * refused only if both signs agree. */
-static void check_lists(struct outgoing *o, const struct outgoing_file *f)
-{
-    const bool is_public_site = o->is_site && o->audience == OUTGOING_PUBLIC;
-    if (o->is_site && is_compiled_asset(o, f->name)) return;
-    for (enum ignore_file list = 0; list < IGNORE_FILES; list++) {
-        const char *name = f->name;
-        size_t len = surroundings_listed(&o->around, list, name);
-        const bool is_link = !len && !o->is_site && f->other_name && *f->other_name != '/';
-        if (is_link && surroundings_listed(&o->around, list, f->other_name)) len = strlen(name);
-        if (is_public_site && list == IGNORE_GIT && len && is_working_file(name))
-            report(o, !o->force, name, ": Git ignores it, and it looks private",
-                   o->force ? LEAVE_OUT : LEAVE_OUT ", or publish anyway with --force");
-        else if (is_public_site && list == IGNORE_GIT && (len || is_working_file(name)))
-            note(&o->doubtful, name, strlen(name));
-        else if (len)
-            note(&o->listed[list], name, len);
-    }
-}
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-/* Every name is shown, on as many lines as it takes.  `list` is NULL for the doubtful files of a site. */
-static void name_all(const struct dsdn *a, const char *list, struct word_list *names)
-{
-    struct word_list distinct = {0};
-    char line[LINE_LEN + PATH_MAX] = "";
-    if (names->cnt) qsort((void *)names->items, names->cnt, sizeof *names->items, by_name);
-    for (size_t i = 0; i < names->cnt; i++) note(&distinct, names->items[i], strlen(names->items[i]));
-    for (size_t i = 0; i < distinct.cnt; i++) {
-        const size_t len = strlen(line);
-        (void)snprintf(line + len, sizeof line - len, "%s%s", len ? ", " : "", distinct.items[i]);
-        if (strlen(line) < LINE_LEN && i + 1 < distinct.cnt) continue;
-        if (list)
-            agent_warn(
-                a,
-                TR(a,
-                   "warning: these are sent although %s lists them, since only .dsdnignore leaves files out: %s (%zu in all)"),
-                list, line, distinct.cnt);
-        else
-            agent_warn(a, TR(a, "warning: these files become public, but may be private: %s (%zu in all)"),
-                       line, distinct.cnt);
-        *line = 0;
-    }
-    names->failed |= distinct.failed;
-    word_list_free(&distinct);
-}
-
-/* ---- the check ---- */
-
-/* What dsdn.yaml lists may go to nodes, but that does not make a file of credentials public. */
-int outgoing_file(struct outgoing *o, const struct outgoing_file *f, struct dsdn_error *error)
-{
-    const bool is_public = o->audience == OUTGOING_PUBLIC;
-    const bool allowed = is_allowed(o, f->name) || (!is_public && strcmp(f->name, INTENT_FILE) == 0);
-    bool found = false;
+    static const char *const archives[] = {"*.tgz", "*.whl", "*.tar.gz", NULL};
+    char root[PATH_MAX] = "";
+    bool has_local_packages = image->local_packages.cnt;
+    if (*image->sources && !realpath(image->sources, root))
+        return dsdn_fail_errno(error, errno, "reading %.200s", image->sources);
     int rc = DSDN_OK;
-    if (allowed && !is_public) return DSDN_OK;
-    if (!f->is_foreign) rc = check_credential(o, f, &found, error);
-    if (!rc && !allowed) rc = check_values(o, f, &found, error);
-    if (!rc && !found && f->is_foreign) check_foreign_name(o, f);
-    if (!rc && !found && !f->is_foreign && !f->is_named) check_lists(o, f);
+    for (size_t i = image->layer_cnt; !rc && i-- > image->base_layer_cnt;) {
+        const bool is_source = *root && i + 1 == image->layer_cnt;
+        struct layer_files list;
+        if (*root && !is_source && !has_local_packages) break;
+        outgoing_set_layer(o, i);
+        rc = layer_files_open(&list, image->layers[i].path, error);
+        for (const struct layer_file *file = list.files; !rc && file < list.files + list.cnt; file++) {
+            has_local_packages |= is_source && context_matches(archives, file->path);
+            rc = is_source ? check_source(o, root, file, error)
+                           : check_copy(o, file, has_local_packages, error);
+        }
+        layer_files_close(&list);
+    }
     return rc;
 }
 
-int outgoing_end(struct outgoing *o, int rc, struct dsdn_error *error)
+static bool is_inside(const char *path, const char *folder)
 {
-    const struct dsdn *a = o->around.client;
-    if (o->finding_cnt > FINDINGS_NAMED)
-        agent_warn(a, TR(a, "warning: %zu further files may hold secrets"), o->finding_cnt - FINDINGS_NAMED);
-    for (enum ignore_file list = 0; list <= IGNORE_FILES; list++) {
-        struct word_list *names = list < IGNORE_FILES ? &o->listed[list] : &o->doubtful;
-        if (!rc) name_all(a, list < IGNORE_FILES ? ignore_file_names[list] : NULL, names);
-        if (!rc && names->failed) rc = dsdn_fail_errno(error, ENOMEM, "listing ignored files");
-        word_list_free(names);
+    char real[PATH_MAX];
+    const size_t len = folder && realpath(folder, real) ? strlen(real) : 0;
+    return len && strncmp(path, real, len) == 0 && (!path[len] || path[len] == '/');
+}
+
+/* `learned` is a folder whose files are known already, or NULL. */
+static int learn_packages(struct outgoing *o, const struct local_image *image, const char *learned,
+                          struct dsdn_error *error)
+{
+    int rc = image->local_packages.failed ? folder_no_memory(error) : DSDN_OK;
+    for (size_t i = 0; !rc && i < image->local_packages.cnt; i++) {
+        const char *folder = image->local_packages.items[i];
+        char prefix[PATH_MAX];
+        (void)snprintf(prefix, sizeof prefix, "%s/", folder);
+        if (!is_inside(folder, learned)) rc = surroundings_learn(&o->around, folder, prefix, true, error);
     }
-    free(o->earlier_values);
-    exclusions_close(o->around.allowed);
-    surroundings_free(&o->around);
-    return rc || !o->refusal.code ? rc : client_fail(error, &o->refusal);
+    return rc;
+}
+
+/* ---- projects ---- */
+
+static int begin_project(struct outgoing *o, const struct project *p, enum outgoing_audience audience,
+                         struct dsdn_error *error)
+{
+    const struct word_list *allowed = &p->settings.words[SETTING_BUILD_FILES];
+    const struct exclusion_options options = {.built_in = (const char *const *)allowed->items,
+                                              .built_in_cnt = allowed->cnt};
+    *o = (struct outgoing){.audience = audience,
+                           .is_built = p->is_built,
+                           .force = p->force,
+                           .around = surroundings_for(&p->client->options)};
+    surroundings_enter(&o->around, p->dir);
+    const int rc = exclusions_open(&options, &o->around.allowed, error);
+    return rc ? rc : surroundings_learn(&o->around, p->dir, "", true, error);
+}
+
+static int check_artifact_file(struct outgoing *o, struct project *p, const struct source *source,
+                               struct dsdn_error *error)
+{
+    const char *program = p->module_file ? p->module_file : "the compiled program";
+    struct outgoing_file f = {
+        program, NULL, {program, p->program, -1, .size = p->program_len}, .is_named = true};
+    if (!source) return outgoing_file(o, &f, error);
+    if (!source->real) return DSDN_OK;
+    f = (struct outgoing_file){source->name, source->real, .content = {source->real, .size = source->size}};
+    int rc = sources_open(&p->sources, source, &f.content.fd, error);
+    if (rc) return rc;
+    rc = outgoing_file(o, &f, error);
+    close(f.content.fd);
+    return rc;
+}
+
+/* A list that has the home page has the whole site, as it does a build's output. */
+int outgoing_check_artifact(struct project *p, struct dsdn_error *error)
+{
+    const struct artifact_file *home = project_file(p, "index.html");
+    struct outgoing o;
+    int rc = begin_project(&o, p, p->intent.visibility == INTENT_PUBLIC ? OUTGOING_PUBLIC : OUTGOING_CHOSEN,
+                           error);
+    o.is_site = intent_compile(p->intent).site;
+    for (enum ignore_file list = 0; home && list < IGNORE_FILES; list++)
+        if (surroundings_listed(&o.around, list, home->source->name)) surroundings_drop_list(&o.around, list);
+    for (size_t i = 0; !rc && i < p->file_cnt; i++)
+        rc = check_artifact_file(&o, p, p->files[i].source, error);
+    return outgoing_end(&o, rc, error);
+}
+
+int outgoing_check_service(struct project *p, const struct local_image *image,
+                           struct outgoing_earlier earlier, struct dsdn_error *error)
+{
+    struct outgoing o;
+    int rc = begin_project(&o, p, OUTGOING_SERVICE, error);
+    o.earlier = earlier;
+    if (p->dockerfile) surroundings_drop_list(&o.around, IGNORE_DOCKER); /* the build has obeyed it */
+    if (!rc) rc = learn_packages(&o, image, p->dir, error);
+    return outgoing_end(&o, rc ? rc : check_image(&o, image, error), error);
+}
+
+/* ---- runs ---- */
+
+int outgoing_check_run(const struct dsdn *client, const struct outgoing_run *run, struct dsdn_error *error)
+{
+    const struct local_image *image = run->image;
+    struct outgoing o = {.audience = run->is_private ? OUTGOING_CHOSEN : OUTGOING_PUBLIC,
+                         .is_run = true,
+                         .is_of_library = run->is_of_library,
+                         .force = run->force,
+                         .around = surroundings_for(&client->options)};
+    int rc = image ? learn_packages(&o, image, NULL, error) : DSDN_OK;
+    if (!rc) rc = client_check_run_files(&o, run->options, !image, error);
+    if (!rc && image && *image->sources) surroundings_enter(&o.around, image->sources);
+    if (!rc && image) rc = check_image(&o, image, error);
+    return outgoing_end(&o, rc, error);
+}
+
+/* ---- bases ---- */
+
+int outgoing_check_base(const struct dsdn *client, const struct local_image *image, bool force,
+                        struct dsdn_error *error)
+{
+    struct outgoing o = {.audience = OUTGOING_PUBLIC,
+                         .is_base = true,
+                         .force = force,
+                         .around = surroundings_for(&client->options)};
+    const int rc = surroundings_learn_here(&o.around, error);
+    return outgoing_end(&o, rc ? rc : check_image(&o, image, error), error);
 }

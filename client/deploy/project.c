@@ -200,12 +200,13 @@ static int add_file(struct project *p, const char *prefix, const char *name, con
         agent_warn(p->client, TR(p->client, "warning: %s is left out: it is a link to something that is not part of the project"), source->name);
         return DSDN_OK;
     }
-    if (source) sources_check_content(&p->sources, p->client, source);
+    int rc = source ? sources_check_content(&p->sources, p->client, source, p->force, error) : DSDN_OK;
+    if (rc) return rc;
     if (p->file_cnt == ARTIFACT_FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a deployment has at most %d files", ARTIFACT_FILES_MAX);
     if (asprintf(&file->key, "%s%s", prefix, name) < 0) return folder_no_memory(error);
     file->source = source;
     p->file_cnt++;
-    const int rc = bucket_key_check(bucket_key_of(file->key), error);
+    rc = bucket_key_check(bucket_key_of(file->key), error);
     if (rc) dsdn_error_at(error, name, DSDN_NO_OFFSET);
     return rc;
 }

@@ -50,6 +50,8 @@ void recipe_keep_build(struct project *p, struct dsdn_view manifest);
 
 /* recipe_report.c.  recipe_describe says what was detected. */
 void recipe_describe(struct project *p);
+/* recipe_check_sources fails with USAGE if a service would lack a file's content, or show its code to the public. */
+int recipe_check_sources(struct project *p, struct dsdn_error *error);
 void recipe_name_unread_files(struct project *p);
 /* False for hidden files and the output of tools. */
 bool recipe_includes(const struct source *file);

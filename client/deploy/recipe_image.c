@@ -228,8 +228,8 @@ int recipe_image(struct project *p, struct image_builder *builder, struct local_
     if (p->intent.type != INTENT_SERVICE) p->dockerfile = NULL;
     if (p->intent.type == INTENT_SERVICE && !model && !reference) {
         recipe_name_unread_files(p);
-        for (size_t i = 0; i < p->sources.cnt; i++)
-            sources_check_content(&p->sources, p->client, &p->sources.files[i]);
+        const int refused = recipe_check_sources(p, error);
+        if (refused) return refused;
     }
     builder->build_files = &p->settings.words[SETTING_BUILD_FILES];
     int rc = model           ? model_server(builder, p->dir, model, image, needs, error)

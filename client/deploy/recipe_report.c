@@ -51,11 +51,6 @@ static void describe_service(struct project *p)
         agent_info(a, TR(a, "detected a server (%s): %s"), r->kind, r->line);
     else
         agent_info(a, TR(a, "detected a worker (%s): %s"), r->kind, r->line);
-    const struct source *debugs =
-        strcmp(r->kind, "Django") == 0 ? recipe_search(p, "python", "^DEBUG *= *True") : NULL;
-    if (debugs)
-        agent_warn(a, TR(a, "warning: %s sets DEBUG, so error pages show code and settings to visitors"),
-                   debugs->name);
 }
 
 static void describe_other(const struct project *p)
@@ -88,4 +83,23 @@ void recipe_describe(struct project *p)
         describe_other(p);
     else if (!p->dockerfile && p->recipe.base)
         describe_service(p);
+}
+
+/* Which module has the settings is known only when the program runs, so any Python file counts. */
+static int check_debug(struct project *p, struct dsdn_error *error)
+{
+    const bool is_django = p->recipe.kind && strcmp(p->recipe.kind, "Django") == 0;
+    const struct source *file = is_django ? recipe_search(p, "python", "^DEBUG *= *True") : NULL;
+    if (!file) return DSDN_OK;
+    return project_object(p, file->name,
+                          "it sets DEBUG, so error pages show code and settings to visitors; set it to False",
+                          error);
+}
+
+int recipe_check_sources(struct project *p, struct dsdn_error *error)
+{
+    int rc = check_debug(p, error);
+    for (size_t i = 0; !rc && i < p->sources.cnt; i++)
+        rc = sources_check_content(&p->sources, p->client, &p->sources.files[i], p->force, error);
+    return rc;
 }

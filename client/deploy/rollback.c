@@ -97,6 +97,8 @@ int deploy_rollback(struct dsdn *client, const struct deploy_options *options, c
     bool was_service = !rc && d->intent.type == INTENT_SERVICE;
     bool runs = was_service && d->service.place_cnt;
     if (!rc) rc = find_target(&s, at, &replaced, &past, d, error);
+    if (!rc && options->privacy && d->intent.type != INTENT_SERVICE)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "the deployment to restore is no service, so leave out --on");
     if (!rc && runs && d->intent.type != INTENT_SERVICE) {
         bucket_release(past);
         past = NULL;

@@ -3,8 +3,10 @@
 
 #include "client/deploy/priority.h"
 #include "client/catalog/run.h"
+#include "client/deploy/outgoing.h"
 #include "client/deploy/size.h"
 #include "client/deploy/tool.h"
+#include "client/local.h"
 #include "client/work/job.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
@@ -209,12 +211,29 @@ static int submit(const struct running *r, uint8_t workload[32], struct dsdn_err
                          : client_run_workload(r->client, &r->run, !terms.keeps_steps, workload, error);
 }
 
+/* The deployment has checked its own files.  A pipe can be read only once, so its bytes are kept. */
+static int check_given(struct running *r, struct dsdn_error *error)
+{
+    const char *path = client_input_path(r->run.input);
+    struct dsdn_run_options given = {
+        .input = r->run.input, .arguments = r->run.arguments, .argument_cnt = r->run.argument_cnt};
+    if (path && client_is_stream(path)) {
+        const int rc = client_read_input(&r->client->options, path, DSDN_WASM_INPUT_MAX, &r->input, &given.input_len, error);
+        if (rc) return rc;
+        r->run.input = given.input = NULL;
+        r->run.input_bytes = given.input_bytes = r->input;
+        r->run.input_len = given.input_len;
+    }
+    return outgoing_check_run(r->client, &(struct outgoing_run){&given, .force = r->options->force}, error);
+}
+
 static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_result **result, struct dsdn_error *error)
 {
     const struct intent_spec *spec = &r->deployment->spec;
     char hex[65];
     struct intent_spec on_nodes = intent_compile((struct intent){r->deployment->intent.type, r->deployment->intent.priority, INTENT_PUBLIC});
-    int rc = deploy_schedule(r->client, &on_nodes, error);
+    int rc = r->announces || r->options->privacy ? DSDN_OK : check_given(r, error);
+    if (!rc) rc = deploy_schedule(r->client, &on_nodes, error);
     r->deployment->spec.nodes = on_nodes.nodes;
     r->run.nodes = r->options->privacy && r->deployment->intent.type != INTENT_AI ? 0 : spec->nodes; /* 0: as --on implies */
     r->run.copies = spec->copies;

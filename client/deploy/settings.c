@@ -56,15 +56,6 @@ bool setting_takes_list(enum setting key)
            key == SETTING_WORKERS || key == SETTING_SCHEDULE || key == SETTING_BUILD_FILES || key == SETTING_KEEP;
 }
 
-size_t variable_name_len(const char *text)
-{
-    size_t len = 0;
-    while (isalpha((unsigned char)text[len]) || text[len] == '_' ||
-           (len && isdigit((unsigned char)text[len])))
-        len++;
-    return len;
-}
-
 static bool read_memory(const char *text, uint64_t *mb)
 {
     static const char *const mega[] = {"", "m", "mb", "mi", "mib", NULL}, *const giga[] = {"g", "gb", "gi",

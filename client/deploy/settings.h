@@ -3,6 +3,7 @@
 #ifndef DSDN_CLIENT_DEPLOY_SETTINGS_H
 #define DSDN_CLIENT_DEPLOY_SETTINGS_H
 
+#include "client/outgoing/dotenv.h"
 #include "client/deploy/intent.h"
 #include "client/images/image.h"
 
@@ -51,9 +52,6 @@ const char *settings_text(const struct settings *s, enum setting key);
 /* False for `port: none`. */
 bool settings_has_port(const struct settings *s);
 void settings_free(struct settings *s);
-
-/* The length of the name of an environment variable at the start of `text`. */
-size_t variable_name_len(const char *text);
 
 /* intent.c: intent_parse, with these keys.  The settings are freed after a failure too. */
 int intent_parse_settings(const uint8_t *text, size_t len, struct intent *intent, struct settings *settings,

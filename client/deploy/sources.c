@@ -264,16 +264,23 @@ int sources_read(struct sources *s, const struct source *file, size_t max, uint8
     return rc;
 }
 
-void sources_check_content(struct sources *s, const struct dsdn *client, const struct source *file)
+int sources_check_content(struct sources *s, const struct dsdn *client, const struct source *file, bool force,
+                          struct dsdn_error *error)
 {
     static const char start[] = "version https://git-lfs.github.com/spec/";
     uint8_t *text = NULL;
     bool may_be_pointer = file->real && file->size >= POINTER_MIN && file->size <= POINTER_MAX && s->pointer_cnt <= POINTERS_NAMED;
     bool is_pointer = may_be_pointer && !sources_read(s, file, POINTER_MAX, &text, &(struct dsdn_error){0}) && memcmp(text, start, strlen(start)) == 0;
     free(text);
-    if (!is_pointer) return;
+    if (!is_pointer) return DSDN_OK;
+    if (!force)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "%.200s is a pointer of Git LFS, and not the file itself; run `git lfs pull`, list it "
+                         "in " EXCLUSIONS_FILE ", or deploy the pointer with --force",
+                         file->name);
     if (s->pointer_cnt++ < POINTERS_NAMED)
         agent_warn(client, TR(client, "warning: %s is a pointer of Git LFS, and not the file itself; run `git lfs pull`, and deploy again"), file->name);
     else
         agent_warn(client, "%s", TR(client, "warning: further files are pointers of Git LFS"));
+    return DSDN_OK;
 }

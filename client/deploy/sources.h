@@ -39,7 +39,9 @@ int sources_open(struct sources *s, const struct source *file, int *fd, struct d
 /* *bytes is for free(). */
 int sources_read(struct sources *s, const struct source *file, size_t max, uint8_t **bytes, struct dsdn_error *error);
 
-/* sources_check_content warns if a file that is deployed only stands for its content, as in a checkout without Git LFS. */
-void sources_check_content(struct sources *s, const struct dsdn *client, const struct source *file);
+/* sources_check_content fails with USAGE if a file that is deployed only stands for its content, as in a checkout
+ * without Git LFS.  With `force` it warns. */
+int sources_check_content(struct sources *s, const struct dsdn *client, const struct source *file, bool force,
+                          struct dsdn_error *error);
 
 #endif

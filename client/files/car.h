@@ -12,6 +12,7 @@ struct car_job {
     const char *path;    /* "-" or NULL: standard input or output */
     bool replace;        /* an earlier import at that address, or an existing file */
     void (*root)(const char *cid); /* an import reports each root, once all is in the log */
+    bool allow_secrets;            /* in a public import */
 };
 
 /* client_car_import creates a missing bucket with `settings`, whose name it does not read. */

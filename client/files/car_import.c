@@ -1,6 +1,8 @@
 /* car_import.c: stores the blocks of a CAR file under their CIDs, and then its outline. */
 #include "client/files/car_place.h"
 
+#include "client/files/car_secrets.h"
+#include "client/local.h"
 #include "sinks/files/descriptor.h"
 #include "sinks/files/format.h"
 
@@ -44,12 +46,17 @@ static int read_input(void *self, struct dsdn_view *bytes, struct dsdn_error *er
     return dsdn_descriptor_read(m->fd, m->input, &bytes->len, m->name, (struct dsdn_waiter){give_turn, m->place.space}, error);
 }
 
-static int open_input(struct import *m, const char *path, struct dsdn_error *error)
+/* A public import reads its input twice, so a stream is copied first. */
+static int open_input(struct import *m, const char *path, bool is_public, struct dsdn_error *error)
 {
     struct stat st;
     bool standard = !path || !strcmp(path, "-");
     m->name = standard ? "standard input" : path;
-    int rc = dsdn_descriptor_open(standard ? "/dev/stdin" : path, O_RDONLY, (struct dsdn_waiter){give_turn, m->place.space}, &m->fd, error);
+    struct dsdn_put_options put = {.path = standard ? "/dev/stdin" : path, .name = m->name};
+    struct client_source copy = {.fd = -1};
+    int rc = is_public ? client_source_open(&copy, &m->place.space->client->options, &put, false, error) : DSDN_OK;
+    m->fd = copy.fd;
+    if (!rc && put.path) rc = dsdn_descriptor_open(put.path, O_RDONLY, (struct dsdn_waiter){give_turn, m->place.space}, &m->fd, error);
     if (rc) return rc;
     if (fstat(m->fd, &st)) return dsdn_fail_errno(error, errno, "opening %s", m->name);
     m->size = S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
@@ -150,6 +157,18 @@ static int read_header(struct import *m, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* It follows read_header, and returns to the first block. */
+static int check_secrets(struct import *m, const struct car_job *job, struct dsdn_error *error)
+{
+    struct dsdn_view header;
+    int rc = client_car_check_secrets(&m->place.space->client->options, job, &m->reader, error);
+    if (rc) return blame_input(m, rc, error);
+    car_reader_free(&m->reader);
+    m->reader = (struct car_reader){.read = read_input, .self = m};
+    if (lseek(m->fd, 0, SEEK_SET) != 0) return dsdn_fail_errno(error, errno, "reading %s again", m->name);
+    return car_read_header(&m->reader, &header, error);
+}
+
 static int create_bucket(struct import *m, struct bucket_settings settings, struct dsdn_error *error)
 {
     struct client_space *s = m->place.space;
@@ -204,8 +223,10 @@ int client_car_import(struct client_space *s, const struct car_job *job, const s
     if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an import");
     m->place.space = s;
     m->reader = (struct car_reader){.read = read_input, .self = m};
-    int rc = open_input(m, job->path, error);
+    const bool is_public = settings->enc == DSDN_FILE_PLAIN;
+    int rc = open_input(m, job->path, is_public, error);
     if (!rc) rc = read_header(m, error);
+    if (!rc && is_public) rc = check_secrets(m, job, error);
     if (!rc) rc = open_place(m, job, settings, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_upload_new(m->place.bucket, BUCKET_SIZE_UNKNOWN, &m->outline, error));
     if (!rc) rc = add_to_outline(m, (struct dsdn_view){m->header, m->header_len}, error);

@@ -127,7 +127,7 @@ static int start_audits(struct auditing *g, uint32_t at, struct dsdn_error *erro
     struct holding h;
     int rc = DSDN_OK;
     if (!find_holding(g->agent, g->object, g->first + at, DSDN_REPLICA_LIVE, &h)) return DSDN_OK;
-    if (!g->told) agent_info(g->agent, "%s", TR(g->agent, "checking that each node has its whole copy"));
+    if (!g->told) agent_info(g->agent, "%s", TR(g->agent, "checking a sample of each node's copy"));
     g->told = audit->needed = true;
     for (uint32_t i = 0; i < h.node_cnt && !rc; i++) {
         const struct dsdn_fetch ask = question(&h, i, audit);

@@ -69,7 +69,7 @@ static const char *cause_of(const struct running *r)
 static void end(struct running *r)
 {
     r->probe->declines = r->check.declines;
-    r->probe->lacks_sample = r->probe->sample && r->check.reached && r->check.absent;
+    r->probe->lacks_sample = r->probe->sample && r->check.reached && (r->check.absent || r->check.error.code == DSDN_E_PROOF);
     if (r->check.reached)
         r->probe->result = PROBE_REACHABLE;
     else if (r->check.over)

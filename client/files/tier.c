@@ -185,13 +185,6 @@ int client_tier_offer_bucket(struct client_space *s, const struct bucket *bucket
     rc = offer(s->client, tier, bucket_holders(&after), after.features.erasure.data, error);
     if (rc) return rc;
     if (now) warn_of_stored(s, bucket, &after);
-    if (tier_terms[tier].rpo_ms) return DSDN_OK;
-    struct remote_status money;
-    char fees[CLI_TOKENS_LEN];
-    remote_status(s->remote, &money);
-    agent_info(s->client,
-               TR(s->client, "each write through a gateway waits for a commit, which costs about %s tokens"),
-               cli_tokens_text(money.commit_fees, fees));
     return DSDN_OK;
 }
 
@@ -275,13 +268,14 @@ void client_tier_report_bucket(const struct report *r, struct client_space *s, c
 {
     uint8_t tier = bucket_settings(bucket)->features.tier;
     if (!tier) return;
-    uint64_t rpo_ms = tier_terms[tier].rpo_ms; /* with 0, no unpublished write has been acknowledged */
+    /* With a tail, nodes have every confirmed write.  Without one, the gateway may have --ack spool. */
+    const bool has_tail = bucket_settings(bucket)->tail.origin;
     enum tier_standing standing;
     const char *fault = probe_bucket(s, bucket, tier, &standing) ? fault_of(r, standing)
                                                                  : TR(r, "its nodes cannot be probed");
-    if (!fault && rpo_ms && others->unpublished_age_ms > rpo_ms)
+    if (!fault && !has_tail && others->unpublished_age_ms > tier_terms[tier].rpo_ms)
         fault = TR(r, "the gateway has writes that are older than the RPO");
-    if (!fault && rpo_ms && others->unknown)
+    if (!fault && !has_tail && others->unknown)
         fault = TR(r, "the gateway cannot be asked for its unpublished writes");
     report_standing(r, TR(r, "tier:        "), tier, fault);
 }

@@ -804,7 +804,7 @@ static int open_file(struct sending *s, const struct dsdn_put_options *options, 
     if (dsdn_file_name_check(s->put.name, strlen(s->put.name), &why))
         return dsdn_fail(error, DSDN_E_USAGE, "%s: %s", why.message, named ? "choose another --name" : "choose another name with --name");
     if (s->put.path && (s->fd = open(s->put.path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %s", s->put.path);
-    return client_upload_check_secret(&s->put, s->fd, error);
+    return DSDN_OK;
 }
 
 static int put_files(struct dsdn *a, const struct upload_file *files, uint32_t cnt, bool for_workload, struct dsdn_error *error)
@@ -821,7 +821,7 @@ static int put_files(struct dsdn *a, const struct upload_file *files, uint32_t c
     if (rc && rc != DSDN_E_INTERRUPTED && files[g.current].source) dsdn_error_at(error, files[g.current].source, DSDN_NO_OFFSET);
     for (uint32_t i = 0; i < g.cnt; i++) {
         struct sending *s = &g.files[i];
-        if (!rc && s->attempt) client_upload_warn_if_changed(a, s->put.path, s->fd, &s->file);
+        if (!rc && s->attempt) rc = client_upload_check_unchanged(a, s->put.path, s->fd, &s->file, error);
         if (!rc && files[i].object) memcpy(files[i].object, s->noted, 32);
         if (s->fd >= 0) close(s->fd);
         free(s->census.census.nodes);
@@ -840,9 +840,15 @@ int dsdn_put_file(struct dsdn *client, const struct dsdn_put_options *options, u
     if (rc) return rc;
     put.struct_size = sizeof put;
     rc = client_source_open(&source, &client->options, &put, false, error);
-    if (!rc) rc = put_files(client, &(struct upload_file){.put = &put, .object = object}, 1, false, error);
+    if (!rc) rc = client_upload_check_secrets(&client->options, &put, error);
+    if (!rc) rc = client_upload_checked(client, &put, object, error);
     client_source_close(&source);
     return rc;
+}
+
+int client_upload_checked(struct dsdn *a, const struct dsdn_put_options *put, uint8_t object[32], struct dsdn_error *error)
+{
+    return put_files(a, &(struct upload_file){.put = put, .object = object}, 1, false, error);
 }
 
 /* Files of one name would share a journal. */

@@ -14,6 +14,9 @@ struct upload_file {
  * share their batches.  It does not wait for a node that is unavailable. */
 int client_upload_for_workload(struct dsdn *a, const struct upload_file *files, uint32_t cnt, struct dsdn_error *error);
 
+/* client_upload_checked is dsdn_put_file for what has passed the check for secrets as a whole, such as a layer. */
+int client_upload_checked(struct dsdn *a, const struct dsdn_put_options *put, uint8_t object[32], struct dsdn_error *error);
+
 enum upload_extent { UPLOAD_NOTHING, UPLOAD_REST /* of a declared object */, UPLOAD_ALL };
 
 /* client_upload_quote is client_quote_cut for prepared options and the file's bytes, less what an earlier

@@ -1,26 +1,30 @@
 #include "client/files/upload_checks.h"
 
 #include "client/files/names.h"
-#include "sinks/files/secrets.h"
+#include "client/outgoing/upload.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <unistd.h>
 
-/* If the callback fails, the upload reports that. */
-static bool callback_gives_secret(const struct dsdn_put_options *put)
+int client_upload_check_secrets(const struct dsdn_options *client, const struct dsdn_put_options *put,
+                                struct dsdn_error *error)
 {
-    uint8_t bytes[DSDN_SECRET_FILE_MAX];
-    bool found = dsdn_secret_fits(put->size) &&
-                 put->read(put->self, 0, bytes, (size_t)put->size) == DSDN_OK &&
-                 dsdn_secret_in_text((struct dsdn_view){bytes, (size_t)put->size});
-    explicit_bzero(bytes, sizeof bytes);
-    return found;
-}
-
-int client_upload_check_secret(const struct dsdn_put_options *put, int fd, struct dsdn_error *error)
-{
-    if (!put->is_public || !(fd >= 0 ? dsdn_secret_in_file(fd, put->path) : callback_gives_secret(put)))
-        return DSDN_OK;
-    return dsdn_secret_refuse(put->path ? put->path : put->name, error);
+    struct outgoing_upload file = {put->path, put->name, .content = {put->path ? put->path : put->name, .fd = -1}};
+    struct stat st;
+    if (!put->is_public || !file.content.name) return DSDN_OK;
+    if (!put->path) {
+        file.content = (struct file_content){put->name, .fd = -1, .size = put->size, .read = put->read, .self = put->self};
+        return put->read ? outgoing_upload_one(client, put->allow_secrets, &file, error) : DSDN_OK;
+    }
+    if (stat(put->path, &st) != 0 || !S_ISREG(st.st_mode)) return DSDN_OK; /* the upload reports it */
+    if ((file.content.fd = open(put->path, O_RDONLY | O_CLOEXEC)) < 0)
+        return dsdn_fail_errno(error, errno, "opening %s", put->path);
+    file.content.size = (uint64_t)st.st_size;
+    const int rc = outgoing_upload_one(client, put->allow_secrets, &file, error);
+    close(file.content.fd);
+    return rc;
 }
 
 void client_upload_warn_if_hiding(struct dsdn *client, const struct dsdn_put_options *put)
@@ -42,17 +46,18 @@ void client_upload_warn_if_hiding(struct dsdn *client, const struct dsdn_put_opt
     client_names_close(&names);
 }
 
-void client_upload_warn_if_changed(const struct dsdn *client, const char *path, int fd,
-                                   const struct stat *before)
+int client_upload_check_unchanged(const struct dsdn *client, const char *path, int fd,
+                                  const struct stat *before, struct dsdn_error *error)
 {
     struct stat now;
-    if (fd < 0 || fstat(fd, &now) != 0) return;
+    if (fd < 0 || fstat(fd, &now) != 0) return DSDN_OK;
     if (now.st_size > before->st_size)
         agent_warn(client, "warning: %s grew during the upload; its first %" PRIu64 " bytes are stored", path,
                    (uint64_t)before->st_size);
     else if (now.st_mtim.tv_sec != before->st_mtim.tv_sec || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec)
-        agent_warn(client,
-                   "warning: %s changed during the upload, so the stored version may be outdated or mixed; "
-                   "upload it again",
-                   path);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%.200s changed during the upload, so the stored version may be outdated or mixed; "
+                         "upload it again",
+                         path);
+    return DSDN_OK;
 }

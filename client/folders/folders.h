@@ -58,6 +58,7 @@ struct folder_witness {
     void (*warned)(void *self, const char *name, const char *why); /* if set, it gets the warnings in the host's place */
 };
 
+struct dsdn_options;
 struct folders;
 
 struct folder_options {
@@ -69,6 +70,7 @@ struct folder_options {
     bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
     bool allow_empty; /* an empty stream may replace content */
+    bool allow_secrets; /* a public upload takes also what the check for secrets refuses */
     bool backup;   /* an upload keeps owners and makes no conflict copies, but checks its source */
     bool quiet;    /* no warnings of what is usual on a running machine, such as a socket or a growing log */
     bool exact;    /* a download is a restore: what it cannot make as it was is a failure, not a warning */
@@ -89,6 +91,7 @@ struct folders {
     const char *home;                /* keeps the state of syncs; no copy reads, changes or deletes it */
     struct folder_host host;
     struct folder_options options;
+    const struct dsdn_options *client; /* gets the findings of the check for secrets; may be NULL */
 
     struct folder_totals totals;
     struct folder_witness witness;
@@ -166,6 +169,11 @@ struct folder_bucket {
 
 int folder_send(struct folders *f, const struct folder_source *sources, uint32_t cnt, struct folder_place *place,
                 const struct folder_bucket *bucket, struct dsdn_error *error);
+
+/* Both uploads refuse to publish secrets, with USAGE.  folder_check_secrets only does that, for files and folders that will be
+ * uploaded one after another. */
+int folder_check_secrets(const struct dsdn_options *client, const struct folder_options *options, const char *const *paths, uint32_t cnt,
+                         struct dsdn_error *error);
 
 /* folder_send_bytes stores bytes under a name below the place. */
 int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *name, struct folder_place *place, const struct folder_bucket *bucket,

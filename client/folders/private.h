@@ -114,6 +114,7 @@ struct folder_item {
     bool is_linked : 1; /* this download has made its hard links, and `node` is now that of the local file */
     bool is_excluded : 1; /* why it is unlisted */
     bool is_lost : 1;   /* an entry in an upload, whose content no node has (losses.h) */
+    bool is_checked : 1; /* for secrets, as the scan has found it */
     bool deleted : 1;
     bool failed : 1;    /* it could not be read or copied */
 };

@@ -121,15 +121,6 @@ static int add_folder(struct scan *s, int parent, const char *leaf, const struct
     return fd < 0 ? unreadable(s, errno, error) : add_open_folder(s, fd, st, error);
 }
 
-/* Files are read one after another, so a database that is being written is not stored in one state. */
-static void warn_of_database(const struct scan *s, const char *leaf)
-{
-    /* PostgreSQL, MySQL and MariaDB have these only while they run, or after a crash. */
-    if (strcmp(leaf, "postmaster.pid") != 0 && strcmp(leaf, "ibtmp1") != 0) return;
-    folder_warn(s->f, s->name,
-                "a database seems to be running here, so its copy may be unusable; back up a dump or a file system snapshot");
-}
-
 /* Only backups have pipes and devices. */
 static bool lists_type(const struct scan *s, mode_t mode)
 {
@@ -155,7 +146,6 @@ static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *
     if (len > BUCKET_KEY_MAX) return refuse(s, &st, "its path is longer than 1,024 bytes", error);
     if (S_ISDIR(st.st_mode)) return add_folder(s, parent, leaf, &st, error);
     if (!lists_type(s, st.st_mode)) return leave_out(s, "it is a device, a pipe or a socket", error);
-    if (s->f->options.backup) warn_of_database(s, leaf);
     return folder_items_add(s->list, folder_item_of_stat(s->f, s->tree, s->name, &st), error);
 }
 

@@ -121,6 +121,7 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     if (!rc && s->f->options.copy_database) folder_plan_databases(&s->plan);
     if (!rc && s->f->options.backup && !s->f->options.dry_run) rc = send_plan_reuse(s, error);
     if (!rc && publishes) warn_of_published(s);
+    if (!rc && publishes) rc = send_check_secrets(s, error);
     /* `remote` shows neither what is above the place, nor the folders beside named files. */
     if (!rc)
         rc = only_files ? folder_warn_of_clashes(s->f, s->place, &s->local, NULL, error)
@@ -222,7 +223,7 @@ int send_sources(struct folders *f, const struct folder_source *sources, uint32_
     const char *origin = cnt == 1 && !*sources->name && !*place->key ? sources->path : NULL;
     int rc = folder_check_bucket(f, place, want, origin, error);
     if (rc) return rc;
-    struct sending s = {.f = f, .place = place, .trees = calloc(cnt, sizeof *s.trees), .tree_cnt = cnt, .piece = malloc(BUCKET_FEED_MAX)};
+    struct sending s = {.f = f, .place = place, .trees = calloc(cnt, sizeof *s.trees), .tree_cnt = cnt, .piece = malloc((size_t)2 * BUCKET_FEED_MAX)};
     struct space_status status;
     space_status(f->space, NULL, &status);
     if (!f->sending) f->old_conflicts = status.conflicts;
@@ -243,5 +244,5 @@ int send_sources(struct folders *f, const struct folder_source *sources, uint32_
     folder_plan_free(&s.plan);
     free(s.trees);
     free(s.piece);
-    return rc;
+    return outgoing_end(&s.outgoing, rc, error);
 }

@@ -3,6 +3,7 @@
 #define DSDN_CLIENT_FOLDERS_SEND_H
 
 #include "client/folders/plan.h"
+#include "client/outgoing/upload.h"
 #include "sinks/buckets/stream.h"
 
 enum { SEND_STUB_SIZE = 4096 }; /* a dump that has failed after its header is smaller */
@@ -18,7 +19,8 @@ struct sending {
     bool conditional; /* a write holds only if its key is still as the plan saw it */
     bool vanished;    /* a file has, since the scan */
     struct bucket_entry **reused; /* for each local item of a backup: an entry with its content, or NULL */
-    uint8_t *piece;   /* BUCKET_FEED_MAX bytes */
+    uint8_t *piece;   /* BUCKET_FEED_MAX bytes, and as many for what a public stream reads ahead */
+    struct outgoing outgoing; /* of a public upload */
 };
 
 /* ---- send.c ---- */
@@ -48,6 +50,13 @@ int send_deletion(struct sending *s, const struct folder_item *remote, struct ds
 
 /* send_item uploads or updates a local item, and reports a failure that concerns only that one. */
 int send_item(struct sending *s, struct folder_item *item, struct dsdn_error *error);
+
+/* ---- send_secrets.c ---- */
+
+/* Of all files that the plan copies. */
+int send_check_secrets(struct sending *s, struct dsdn_error *error);
+/* Of one that has changed since. */
+int send_check_again(struct sending *s, const struct folder_item *item, struct file_content content, struct dsdn_error *error);
 
 /* ---- send_reuse.c ---- */
 

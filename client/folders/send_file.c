@@ -4,7 +4,6 @@
 #include "client/folders/database.h"
 #include "client/folders/holes.h"
 #include "sinks/buckets/hole.h"
-#include "sinks/files/secrets.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -47,7 +46,8 @@ static int send_unsized(struct sending *s, struct folder_item *item, struct read
     if (len == BUCKET_FEED_MAX)
         return dsdn_fail(error, DSDN_E_IO,
                          "it does not have the size that it reports; upload it through standard input");
-    return send_bytes(s, item, (struct dsdn_view){s->piece, len}, error);
+    rc = send_check_again(s, item, (struct file_content){.bytes = s->piece, .fd = -1, .size = len}, error);
+    return rc ? rc : send_bytes(s, item, (struct dsdn_view){s->piece, len}, error);
 }
 
 /* The caller frees *upload, also after a failure. */
@@ -189,13 +189,6 @@ static int send_content(struct sending *s, struct folder_item *item, struct read
     return rc;
 }
 
-static int check_not_secret(const struct sending *s, const struct folder_item *item, int fd,
-                            struct dsdn_error *error)
-{
-    const char *name = item->tree->is_file ? item->tree->path : item->file.name;
-    return s->is_public && dsdn_secret_in_file(fd, name) ? dsdn_secret_refuse("it", error) : DSDN_OK;
-}
-
 /* AGAIN: it changed meanwhile. */
 static int try_file(struct sending *s, struct folder_item *item, bool is_last_attempt,
                     struct dsdn_error *error)
@@ -203,8 +196,10 @@ static int try_file(struct sending *s, struct folder_item *item, bool is_last_at
     struct reading r = {.is_last_attempt = is_last_attempt};
     int rc = folder_tree_open(item->tree, item->file.name, &r.fd, &r.opened, error);
     if (rc) return rc;
+    const struct folder_file scanned = item->file;
     item->file = folder_file_of_stat(item->file.name, &r.opened);
-    rc = check_not_secret(s, item, r.fd, error);
+    if (!item->is_checked || item->file.ctime_hash != scanned.ctime_hash || item->file.size != scanned.size)
+        rc = send_check_again(s, item, (struct file_content){.fd = r.fd, .size = item->file.size}, error);
     if (!rc && item->file.size) rc = send_content(s, item, &r, error);
     if (rc ? rc == DSDN_E_TRUNCATED && !s->f->stopped : !item->file.size)
         rc = send_unsized(s, item, &r, error);
@@ -244,7 +239,6 @@ static int rehearse(struct sending *s, struct folder_item *item, struct dsdn_err
     int fd = -1, rc = S_ISREG(item->file.mode)
                           ? folder_tree_open(item->tree, item->file.name, &fd, &st, error)
                           : DSDN_OK;
-    if (fd >= 0) rc = check_not_secret(s, item, fd, error);
     if (fd >= 0) close(fd);
     if (!rc && item->set_aside) rc = folder_hash_item(s->f, item, error);
     memcpy(entry.md5, item->content.md5, FOLDER_MD5_LEN);

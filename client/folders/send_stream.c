@@ -1,10 +1,10 @@
 /* send_stream.c: uploads pipes, redirections and bytes in memory. */
 #include "client/folders/send.h"
 
+#include "client/folders/database.h"
 #include "sinks/buckets/seal.h"
 #include "sinks/files/descriptor.h"
 #include "sinks/files/format.h"
-#include "sinks/files/secrets.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -46,13 +46,6 @@ static int stored_size(struct sending *s, const char *name, uint64_t *size, stru
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
-static int check_not_secret(const struct folder_bucket *want, struct dsdn_view content,
-                            struct dsdn_error *error)
-{
-    bool is_public = want->settings.enc == DSDN_FILE_PLAIN;
-    return is_public && dsdn_secret_in_text(content) ? dsdn_secret_refuse("the input", error) : DSDN_OK;
-}
-
 /* ---- streams ---- */
 
 struct input {
@@ -60,6 +53,9 @@ struct input {
     const char *shown;
     struct dsdn_waiter waiter;
     size_t len; /* of the piece that was read last */
+    size_t ahead_len; /* of a public stream: the next piece, which follows it in memory */
+    bool has_begun;
+    const char *key;
 };
 
 /* A whole file that is redirected to /dev/stdin stays a file, with its time and mode. */
@@ -74,16 +70,45 @@ bool send_is_stream(const struct folder_source *source)
            (inherited >= 0 && (!st.st_size || lseek(inherited, 0, SEEK_CUR) > 0));
 }
 
-/* Fills the piece, unless the stream ends. */
-static int read_piece(struct sending *s, struct input *in, struct dsdn_error *error)
+/* Fills a piece, unless the stream ends. */
+static int fill(const struct input *in, uint8_t *piece, size_t *len, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    in->len = 0;
-    for (size_t got = 1; got && in->len < BUCKET_FEED_MAX; in->len += got) {
-        got = BUCKET_FEED_MAX - in->len;
-        rc = dsdn_descriptor_read(in->fd, s->piece + in->len, &got, in->shown, in->waiter, error);
+    *len = 0;
+    for (size_t got = 1; got && *len < BUCKET_FEED_MAX; *len += got) {
+        got = BUCKET_FEED_MAX - *len;
+        rc = dsdn_descriptor_read(in->fd, piece + *len, &got, in->shown, in->waiter, error);
     }
     return rc;
+}
+
+/* A redirected file is known by its own name too. */
+static int check_start(struct sending *s, const struct input *in, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    const bool has_path = folder_path_of(in->fd, path) && stat(path, &st) == 0 && S_ISREG(st.st_mode);
+    const struct outgoing_upload file = {has_path ? path : NULL, in->key, .content = {in->shown, bytes.bytes, -1, .size = bytes.len}};
+    int rc = outgoing_upload_begin(&s->outgoing, s->f->client, s->f->options.allow_secrets, error);
+    if (!rc) rc = outgoing_upload_learn(&s->outgoing, file.path, error);
+    return rc ? rc : outgoing_upload_file(&s->outgoing, &file, error);
+}
+
+/* A public stream is checked a piece ahead, so not even the start of a secret is sent. */
+static int read_piece(struct sending *s, struct input *in, struct dsdn_error *error)
+{
+    uint8_t *ahead = s->piece + BUCKET_FEED_MAX;
+    const bool is_first = !in->has_begun;
+    int rc = is_first || !s->is_public ? fill(in, s->piece, &in->len, error) : DSDN_OK;
+    in->has_begun = true;
+    if (rc || !s->is_public) return rc;
+    if (!is_first) memcpy(s->piece, ahead, in->len = in->ahead_len);
+    in->ahead_len = 0;
+    if (in->len == BUCKET_FEED_MAX) rc = fill(in, ahead, &in->ahead_len, error);
+    const struct dsdn_view both = {s->piece, in->len + in->ahead_len};
+    if (!rc && !s->outgoing.finding_cnt)
+        rc = is_first ? check_start(s, in, both, error) : outgoing_rest(&s->outgoing, in->key, both, error);
+    return rc ? rc : outgoing_verdict(&s->outgoing, error);
 }
 
 /* For a dry run, which neither consumes the stream nor waits for its producer. */
@@ -176,9 +201,9 @@ int send_stream(struct sending *s, const struct folder_source *source, const str
                 struct dsdn_error *error)
 {
     struct folders *f = s->f;
-    struct input in = {
-        source->fd, source->path ? source->path : "standard input", {f->host.turn, f->host.self}, 0};
     char key[FOLDER_KEY_CAP];
+    struct input in = {
+        source->fd, source->path ? source->path : "standard input", {f->host.turn, f->host.self}, .key = key};
     bool dry_run = f->options.dry_run,
          opens = source->path && !dry_run; /* opening a FIFO starts its producer */
     int rc = check_key(s, source->name, key, error);
@@ -189,7 +214,6 @@ int send_stream(struct sending *s, const struct folder_source *source, const str
     if (!rc && (dry_run ? has_ended(in.fd) : has_no_content(s->piece, in.len)))
         rc = check_empty(s, &in, source->name, key, error);
     if (!rc && dry_run) folder_report(f, FOLDER_UPLOAD, key, NULL, 0);
-    if (!rc) rc = check_not_secret(want, (struct dsdn_view){s->piece, in.len}, error);
     if (!rc && !dry_run) rc = store(s, &in, source->name, want, error);
     if (opens) close(in.fd);
     return rc;
@@ -206,7 +230,8 @@ int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *nam
     char key[FOLDER_KEY_CAP];
     int rc = folder_check_bucket(f, place, want, NULL, error);
     if (!rc) rc = check_key(&s, name, key, error);
-    if (!rc) rc = check_not_secret(want, bytes, error);
+    const struct outgoing_upload file = {.name = key, .content = {key, bytes.bytes, -1, .size = bytes.len}};
+    if (!rc && want->settings.enc == DSDN_FILE_PLAIN) rc = outgoing_upload_one(f->client, f->options.allow_secrets, &file, error);
     if (!rc && !bytes.len) rc = stored_size(&s, name, &old.file.size, error);
     if (rc) return rc;
     if (f->options.dry_run) return send_entry(&s, &item, (struct bucket_entry){.size = bytes.len}, error);

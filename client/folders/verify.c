@@ -59,29 +59,62 @@ static int hash_file(struct folders *f, const struct folder_item *item, struct d
     return rc;
 }
 
-/* local may be NULL. */
-static int verify_file(struct folders *f, const struct folder_place *place, const struct folder_item *stored,
-                       const struct folder_item *local, struct dsdn_error *error)
+struct folder_sides {
+    struct folder_items stored, local;
+    struct folder_tree tree;
+};
+
+static int note_failure(const struct folder_verify *v, struct folder_fixity *file, int rc, struct dsdn_error *error)
+{
+    if (rc && !(file->failure = strdup(error->message))) return folder_no_memory(error);
+    rc = folder_excuse(v->f, *file->item->file.name ? file->name : v->place->key, rc, error);
+    return rc ? rc : folder_work(v->f, FOLDER_ITEM_WORK, error);
+}
+
+int folder_verify_read(const struct folder_verify *v, struct folder_fixity *file, struct dsdn_error *error)
 {
     struct bucket_entry *entry;
     struct dsdn_sha256 sha;
-    uint8_t stored_hash[32], local_hash[32];
     dsdn_sha256_init(&sha);
-    int rc = folder_entry(f, place, stored->file.name, &entry, error);
+    int rc = folder_entry(v->f, v->place, file->item->file.name, &entry, error);
     /* Without its key an object cannot be compared with a file, but its ciphertext can be checked. */
-    if (!rc && !local && bucket_entry_needs_key(entry)) bucket_entry_as_stored(entry);
-    if (!rc) rc = hash_entry(f, place, entry, &sha, error);
+    if (!rc && file->kind == FIXITY_CIPHERTEXT && !folder_items_find(&v->sides->local, file->item->file.name))
+        bucket_entry_as_stored(entry);
+    if (!rc) rc = hash_entry(v->f, v->place, entry, &sha, error);
     free(entry);
-    if (rc || !local) return rc;
-    dsdn_sha256_final(&sha, stored_hash);
-    dsdn_sha256_init(&sha);
-    if ((rc = S_ISLNK(local->file.mode) ? hash_link(local, &sha, error) : hash_file(f, local, &sha, error)))
-        return rc;
-    dsdn_sha256_final(&sha, local_hash);
-    if (dsdn_equal32(stored_hash, local_hash) && S_ISLNK(local->file.mode) == S_ISLNK(stored->file.mode))
-        return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the network has other content");
+    dsdn_sha256_final(&sha, file->sha256);
+    return note_failure(v, file, rc, error);
 }
+
+int folder_verify_compare(const struct folder_verify *v, struct folder_fixity *file, struct dsdn_error *error)
+{
+    const struct folder_item *local = folder_items_find(&v->sides->local, file->item->file.name);
+    struct dsdn_sha256 sha;
+    uint8_t hash[32];
+    if (!local) return DSDN_OK;
+    dsdn_sha256_init(&sha);
+    int rc = S_ISLNK(local->file.mode) ? hash_link(local, &sha, error) : hash_file(v->f, local, &sha, error);
+    dsdn_sha256_final(&sha, hash);
+    if (!rc && (!dsdn_equal32(file->sha256, hash) || S_ISLNK(local->file.mode) != (file->kind == FIXITY_LINK)))
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the network has other content");
+    return note_failure(v, file, rc, error);
+}
+
+int folder_verify_needs(const struct folder_verify *v, struct bucket_needs *needs, struct dsdn_error *error)
+{
+    const struct folder_items *stored = &v->sides->stored;
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < stored->cnt; i++) {
+        struct bucket_entry *entry;
+        rc = folder_entry(v->f, v->place, stored->items[i].file.name, &entry, error);
+        if (!rc) rc = bucket_needs_add(needs, entry, error);
+        if (!rc) rc = folder_work(v->f, FOLDER_ITEM_WORK, error);
+        free(entry);
+    }
+    return rc;
+}
+
+/* ---- listing ---- */
 
 static void report_missing(struct folders *f, const struct folder_items *stored,
                            const struct folder_items *local)
@@ -95,52 +128,88 @@ static void report_missing(struct folders *f, const struct folder_items *stored,
 
 static int compare_spans(const void *left, const void *right)
 {
-    const struct bucket_span a = ((const struct folder_item *)left)->first,
-                             b = ((const struct folder_item *)right)->first;
+    const struct bucket_span a = ((const struct folder_fixity *)left)->item->first,
+                             b = ((const struct folder_fixity *)right)->item->first;
     return a.pack != b.pack ? (a.pack > b.pack) - (a.pack < b.pack)
                             : (a.offset > b.offset) - (a.offset < b.offset);
 }
 
-/* In the order of the packs, so that each leaf is fetched once. */
-static int verify_files(struct folders *f, const struct folder_place *place, struct folder_items *stored,
-                        const struct folder_items *local, struct folder_proof *proof,
-                        struct dsdn_error *error)
+/* No other write has the same version. */
+static void identify(const struct bucket_entry *entry, uint8_t identity[32])
 {
-    int rc = DSDN_OK;
-    if (stored->cnt) qsort(stored->items, stored->cnt, sizeof *stored->items, compare_spans);
-    for (size_t i = 0; i < stored->cnt; i++) f->total += stored->items[i].file.size;
-    for (size_t i = 0; !rc && i < stored->cnt; i++) {
-        const struct folder_item *item = &stored->items[i];
-        if (S_ISDIR(item->file.mode)) continue;
-        rc = verify_file(f, place, item, folder_items_find(local, item->file.name), error);
-        proof->files += !rc;
-        proof->bytes += rc ? 0 : item->file.size;
-        rc = folder_excuse(f, *item->file.name ? item->file.name : place->key, rc, error);
-        if (!rc) rc = folder_work(f, FOLDER_ITEM_WORK, error);
-    }
+    struct dsdn_sha256 sha;
+    uint8_t numbers[24];
+    dsdn_store64(numbers, entry->version.origin);
+    dsdn_store64(numbers + 8, entry->version.serial);
+    dsdn_store64(numbers + 16, entry->size);
+    dsdn_sha256_init(&sha);
+    dsdn_sha256_update(&sha, numbers, sizeof numbers);
+    dsdn_sha256_update(&sha, entry->md5, sizeof entry->md5);
+    dsdn_sha256_update(&sha, entry->key.bytes, entry->key.len);
+    dsdn_sha256_final(&sha, identity);
+}
+
+static int add_file(struct folder_verify *v, const struct folder_item *item, struct dsdn_error *error)
+{
+    const char *slash = strrchr(v->place->key, '/');
+    struct bucket_entry *entry;
+    int rc = folder_entry(v->f, v->place, item->file.name, &entry, error);
+    if (rc) return rc;
+    struct folder_fixity *file = &v->files[v->cnt++];
+    *file = (struct folder_fixity){.name = *item->file.name ? item->file.name : slash ? slash + 1 : v->place->key,
+                                   .size = item->file.size,
+                                   .kind = S_ISLNK(item->file.mode) ? FIXITY_LINK : FIXITY_FILE,
+                                   .item = item};
+    if (bucket_entry_needs_key(entry)) file->kind = FIXITY_CIPHERTEXT;
+    file->is_path = (S_ISREG(item->file.mode) || S_ISLNK(item->file.mode)) && !folder_path_fault(file->name);
+    for (const struct bucket_extent *x = entry->extents; x < entry->extents + entry->extent_cnt; x++)
+        for (uint32_t i = 0; i < x->span_cnt; i++) file->stored_bytes += x->spans[i].len;
+    identify(entry, file->identity);
+    free(entry);
+    return folder_work(v->f, FOLDER_ITEM_WORK, error);
+}
+
+static int list_files(struct folder_verify *v, struct dsdn_error *error)
+{
+    const struct folder_items *stored = &v->sides->stored;
+    int rc = (v->files = calloc(stored->cnt + 1, sizeof *v->files)) ? DSDN_OK : folder_no_memory(error);
+    for (size_t i = 0; !rc && i < stored->cnt; i++)
+        if (!S_ISDIR(stored->items[i].file.mode)) rc = add_file(v, &stored->items[i], error);
+    if (!rc) qsort(v->files, v->cnt, sizeof *v->files, compare_spans);
     return rc;
 }
 
-int folder_verify(struct folders *f, const struct folder_place *place, const char *path,
-                  struct folder_proof *proof, struct dsdn_error *error)
+int folder_verify_open(struct folder_verify *v, struct folders *f, const struct folder_place *place,
+                       const char *path, struct dsdn_error *error)
 {
-    struct folder_items stored = {.cnt = 0}, local = {.cnt = 0};
-    struct folder_tree tree;
-    folder_tree_init(&tree, f, path);
+    struct folder_sides *s = calloc(1, sizeof *s);
+    *v = (struct folder_verify){.f = f, .place = place, .sides = s};
+    if (!s) return folder_no_memory(error);
+    folder_tree_init(&s->tree, f, path);
     const struct folder_source source = {path, "", -1};
     const struct folder_scope scope = {.local = &source, .local_cnt = path != NULL, .place = place};
     int rc = folder_exclusions_open(f, scope, error);
-    if (!rc && path) rc = folder_scan(f, &tree, "", NULL, &local, error);
-    if (!rc) rc = folder_index(f, place, true, &stored, error);
+    if (!rc && path) rc = folder_scan(f, &s->tree, "", NULL, &s->local, error);
+    if (!rc) rc = folder_index(f, place, true, &s->stored, error);
     if (!rc) rc = folder_exclusions_check(f, error);
-    folder_items_sort(&local);
-    folder_items_sort(&stored);
-    if (!rc && path) rc = folder_screen(f, &stored, error);
-    if (!rc) report_missing(f, &stored, &local);
-    if (!rc) rc = verify_files(f, place, &stored, &local, proof, error);
-    folder_items_free(&stored);
-    folder_items_free(&local);
+    folder_items_sort(&s->local);
+    folder_items_sort(&s->stored);
+    if (!rc && path) rc = folder_screen(f, &s->stored, error);
     folder_exclusions_close(f);
-    folder_tree_close(&tree);
+    if (!rc) rc = list_files(v, error);
+    if (!rc) report_missing(f, &s->stored, &s->local);
     return rc;
+}
+
+void folder_verify_close(struct folder_verify *v)
+{
+    for (size_t i = 0; i < v->cnt; i++) free(v->files[i].failure);
+    free(v->files);
+    if (v->sides) {
+        folder_items_free(&v->sides->stored);
+        folder_items_free(&v->sides->local);
+        folder_tree_close(&v->sides->tree);
+    }
+    free(v->sides);
+    *v = (struct folder_verify){.cnt = 0};
 }

@@ -16,6 +16,10 @@ int file_content_read(const struct file_content *c, uint64_t offset, uint8_t *by
         memcpy(bytes, c->bytes + offset, len);
         return DSDN_OK;
     }
+    if (c->read) {
+        const int rc = len ? c->read(c->self, c->at + offset, bytes, len) : DSDN_OK;
+        return rc ? dsdn_fail(error, rc, "%.200s cannot be read", c->name) : DSDN_OK;
+    }
     const uint64_t head_len = c->size - c->tail_len;
     const size_t first = offset < head_len ? (size_t)MIN(len, head_len - offset) : 0;
     const int rc = dsdn_io_read_at(&dsdn_io_system, c->fd, bytes, first, c->at + offset, c->name, error);

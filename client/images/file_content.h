@@ -15,6 +15,8 @@ struct file_content {
     const uint8_t *bytes; /* NULL: they are read from `fd` */
     int fd;
     uint64_t size, at, tail_len, tail_at;
+    int (*read)(void *self, uint64_t offset, void *bytes, size_t len); /* if set, in place of `fd` */
+    void *self;
 };
 
 int file_content_read(const struct file_content *c, uint64_t offset, uint8_t *bytes, size_t len,

@@ -136,7 +136,7 @@ int client_layer_store(struct dsdn *a, struct dsdn_layer *layer, const char *pat
     if (f.put.size > DSDN_FILE_INSIDE)
         agent_info(a, TR(a, "uploading %s (%llu MiB)"), f.name, (unsigned long long)(f.put.size >> 20));
     rc = terms->confirmed ? client_upload_for_workload(a, &(struct upload_file){&f.put, object, NULL}, 1, error)
-                          : dsdn_put_file(a, &f.put, object, error);
+                          : client_upload_checked(a, &f.put, object, error);
     if (!rc) locate(a, &f, object, layer);
     return rc;
 }

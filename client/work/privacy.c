@@ -12,7 +12,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { SHOWN_BYTES = 8, NODE_LIST_CAP = DRAW_NODES_MAX * (2 * SHOWN_BYTES + 2), AGREEING = 2 };
+enum { SHOWN_BYTES = 8, NODE_LIST_CAP = DRAW_NODES_MAX * (2 * SHOWN_BYTES + 2), AGREEING = 2, QUESTION_CAP = 512 };
 
 /* It follows from the user's key, so any home with that key can read the result, even after the input is
  * deleted. */
@@ -38,7 +38,7 @@ static void list_node(char list[NODE_LIST_CAP], const uint8_t node[32])
 static bool accepts_any(const struct work_terms *terms)
 {
     const struct privacy *p = terms->privacy;
-    return !terms->contract && (!p->on_cnt || (p->on_cnt == 1 && strcmp(p->on[0], PRIVACY_ANY) == 0));
+    return !terms->contract && (!p->on_cnt || (p->on_cnt == 1 && strcmp(p->on[0], CONSENT_ANY) == 0));
 }
 
 static int choose_by_contract(struct dsdn *a, const struct job *j, const struct work_terms *terms,
@@ -63,7 +63,7 @@ static int choose_by_name(const struct dsdn *a, const struct job *j, struct priv
                          "--on NODE runs on one node; leave out --nodes, or use --on any");
     for (size_t i = 0; i < p->on_cnt; i++) {
         uint32_t row;
-        if (strcmp(p->on[i], PRIVACY_ANY) == 0)
+        if (strcmp(p->on[i], CONSENT_ANY) == 0)
             return dsdn_fail(error, DSDN_E_USAGE, "--on any cannot be combined with another --on");
         int rc = market_find(s, dsdn_TABLE_node, "node", p->on[i], &row, error);
         if (rc) return rc;
@@ -111,6 +111,27 @@ static int choose_readers(struct dsdn *a, struct job *j, const struct work_terms
     if (rc) return rc;
     return any ? client_privacy_choose_seller(a, j, NULL, terms->privacy, error)
                : choose_by_name(a, j, terms->privacy, error);
+}
+
+/* USAGE or INTERRUPTED without it. */
+static int get_consent(const struct dsdn *a, const struct work_terms *terms, struct dsdn_error *error)
+{
+    const struct privacy *p = terms->privacy;
+    const uint8_t *node = accepts_any(terms) ? NULL : p->readers.ids[0];
+    char hex[65], question[QUESTION_CAP];
+    if (p->accepted || client_consent_is_recorded(a, NULL) || client_consent_is_recorded(a, node)) return DSDN_OK;
+    if (!p->ask && (p->on_cnt || terms->contract)) return DSDN_OK;
+    if (!p->ask)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "the operator of a node can read what it runs, and there is no terminal to ask for your consent; choose with --on NODE or --on any, or use --local");
+    if (node) {
+        dsdn_hex_encode(node, 32, hex);
+        (void)snprintf(question, sizeof question, TR(a, "The operator of node %s could read your program and data.  Accept that operator, also for later private runs and services?"), hex);
+    } else {
+        (void)snprintf(question, sizeof question, "%s", TR(a, "The operators of up to four nodes that you do not choose could read your program and data.  Accept that, also for later private runs?"));
+    }
+    return p->ask(question) ? client_consent_record(a, node, error) : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was sent");
 }
 
 /* ---- the files ---- */
@@ -179,7 +200,7 @@ int client_privacy_plan(struct dsdn *a, struct job *j, struct work_terms *terms,
     dsdn_work_key(a->key.public_key, p->name, p->workload);
     int rc = derive_secret(a, p->workload, p->secret, error);
     if (!rc) rc = choose_readers(a, j, terms, error);
-    if (!rc) rc = client_privacy_consent(a, terms, accepts_any(terms), error);
+    if (!rc) rc = get_consent(a, terms, error);
     if (rc) return rc;
     if (p->needs_contract) terms->contract = ""; /* client_privacy_contract sets its key */
     for (uint32_t i = 0; i < p->readers.cnt; i++) list_node(list, p->readers.ids[i]);

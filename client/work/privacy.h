@@ -9,13 +9,12 @@
 
 #include "client/work/draw.h"
 #include "client/work/job.h"
+#include "client/work/privacy_consent.h"
 #include "client/work/result.h"
-
-#define PRIVACY_ANY "any"
 
 /* Set the first group of members, and zero the rest. */
 struct privacy {
-    /* IDs of nodes or their first digits, of which the first available one is used; or PRIVACY_ANY.  None:
+    /* IDs of nodes or their first digits, of which the first available one is used; or CONSENT_ANY.  None:
      * the node of work_terms.contract, or else any. */
     const char *const *on;
     size_t on_cnt;
@@ -48,9 +47,6 @@ void client_privacy_seed(struct job *j);
 /* privacy_contract.c.  Sets the reader and the price.  `node` NULL: any node. */
 int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const uint8_t *node,
                                  struct privacy *p, struct dsdn_error *error);
-/* privacy_consent.c.  USAGE or INTERRUPTED without consent. */
-int client_privacy_consent(const struct dsdn *a, const struct work_terms *terms, bool any,
-                           struct dsdn_error *error);
 
 /* ---- results ---- */
 

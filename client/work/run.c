@@ -1,4 +1,5 @@
 /* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
+#include "client/work/run_secrets.h"
 #include "client/work/job.h"
 #include "client/work/layer_reads.h"
 
@@ -352,5 +353,15 @@ int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *opti
 
 int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)
 {
-    return client_run_workload(client, options, true, workload, error);
+    struct dsdn_run_options copy;
+    memset(workload, 0, 32);
+    int rc = client_copy_in(&copy, sizeof copy, options, error);
+    if (rc) return rc;
+    struct outgoing o = {.audience = OUTGOING_PUBLIC,
+                         .is_run = true,
+                         .is_of_library = true,
+                         .force = copy.allow_secrets,
+                         .around = surroundings_for(&client->options)};
+    rc = outgoing_end(&o, client_check_run_files(&o, &copy, true, error), error);
+    return rc ? rc : client_run_workload(client, &copy, true, workload, error);
 }

@@ -10,7 +10,6 @@ seq 100000 >data/numbers.txt
 
 restic init
 restic backup data
-dsdn bucket flush # until this returns, the backup may be only on the gateway's disk
 
 restic restore latest --target restored
 diff -r data restored/data

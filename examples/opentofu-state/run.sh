@@ -16,5 +16,4 @@ until [ -e started ]; do kill -0 $! && sleep 0.1 || exit 1; done
 
 touch finish
 wait $!
-dsdn bucket flush
 tofu output -raw server | expect running

@@ -90,6 +90,13 @@ void disk_forget_changes(void);
 /* disk_sealed says that DISK_SEAL has been written. */
 void disk_sealed(void);
 
+/* ---- syncs.c ---- */
+
+/* It rises before a command's sync returns, and needs no lock. */
+uint64_t disk_sync_count(void);
+/* disk_sync_all does a command's sync or syncfs.  Do not hold the lock. */
+bool disk_sync_all(const struct guest *g);
+
 /* ---- overlay.c; both need the lock ---- */
 
 /* disk_be_plain says that no layer of the root is on the disk. */

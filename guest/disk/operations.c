@@ -198,6 +198,7 @@ static bool remove_name(struct node *parent, const char *name, int flags)
         unlinkat(data, path, flags) != 0)
         return false;
     disk_touch(path, true);
+    syncs_note_name(&st, true);
     node_unlinked(parent, name, &st);
     return true;
 }
@@ -227,6 +228,8 @@ static bool move(struct node *from, struct node *to, const char *old_name, unsig
     if (has_other && other.st_ino == st.st_ino) return true;
     disk_touch(old, true);
     disk_touch(path, true);
+    syncs_note_name(&st, false);
+    if (has_other) syncs_note_name(&other, !exchanges);
     if (exchanges)
         node_renamed(to, name, from, old_name, &other);
     else if (has_other)
@@ -309,9 +312,12 @@ static bool allocate(const struct fuse_fallocate_in *in, struct node *node)
            (fallocate(node->fd, 0, (off_t)in->offset, (off_t)in->length) == 0 || recount(node));
 }
 
-static bool sync_file(const struct fuse_fsync_in *in, const struct node *node)
+/* The kernel also asks for this after a write with O_SYNC, and for msync. */
+static bool sync_file(const struct request *r, const struct node *node)
 {
+    const struct fuse_fsync_in *in = r->in;
     int fd = node->fd;
+    if (r->head->pid != 1) syncs_note(node);
     disk_unlock();
     bool done = (in->fsync_flags & FUSE_FSYNC_FDATASYNC ? fdatasync(fd) : fsync(fd)) == 0;
     disk_lock();
@@ -394,7 +400,7 @@ bool operations_do(struct request *r)
     case FUSE_WRITE: return write_file(r, node);
     case FUSE_FALLOCATE: return allocate(r->in, node);
     case FUSE_FSYNC:
-    case FUSE_FSYNCDIR: return sync_file(r->in, node);
+    case FUSE_FSYNCDIR: return sync_file(r, node);
     default: return fail(ENOSYS); /* the kernel then does without, and does not ask again */
     }
 }

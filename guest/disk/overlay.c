@@ -20,24 +20,14 @@ bool overlay_is_served(void)
     return !is_plain;
 }
 
-static const void *key_of(uint64_t inode)
-{
-    return (const void *)(uintptr_t)inode; // NOLINT(performance-no-int-to-ptr)
-}
-
-static int by_key(const void *a, const void *b)
-{
-    return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
-}
-
 bool disk_is_opaque(uint64_t inode)
 {
-    return tfind(key_of(inode), &opaque, by_key);
+    return tfind(inode_key(inode), &opaque, by_inode_key);
 }
 
 void overlay_forget(uint64_t inode)
 {
-    tdelete(key_of(inode), &opaque, by_key);
+    tdelete(inode_key(inode), &opaque, by_inode_key);
 }
 
 /* Returns what follows the prefix of overlayfs, or NULL. */
@@ -70,7 +60,7 @@ bool overlay_attribute(struct request *r, const struct node *node)
     bool means_opaque = S_ISDIR(node->mode) && strcmp(mark, "opaque") == 0;
     if (opcode == FUSE_GETXATTR)
         return means_opaque && disk_is_opaque(node->inode) ? get_opaque(r) : (errno = ENODATA, false);
-    if (means_opaque && opcode == FUSE_SETXATTR) must(tsearch(key_of(node->inode), &opaque, by_key));
+    if (means_opaque && opcode == FUSE_SETXATTR) must(tsearch(inode_key(node->inode), &opaque, by_inode_key));
     if (means_opaque && opcode == FUSE_REMOVEXATTR) overlay_forget(node->inode);
     return true;
 }

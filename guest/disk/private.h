@@ -8,6 +8,17 @@
 
 enum { DISK_PATH_CAP = DSDN_GUEST_PATH_MAX + 1, DISK_TRANSFER_MAX = 256 << 10 };
 
+/* For sets of inode numbers in the trees of search.h. */
+static inline const void *inode_key(uint64_t inode)
+{
+    return (const void *)(uintptr_t)inode; // NOLINT(performance-no-int-to-ptr)
+}
+
+static inline int by_inode_key(const void *a, const void *b)
+{
+    return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
+}
+
 /* ---- nodes.c ---- */
 
 /* An inode that the kernel knows. */
@@ -64,6 +75,12 @@ bool changes_note_write(const struct node *node, uint64_t begin, uint64_t end);
 bool holds_open(int store);
 /* holds_protect puts aside what a save needs of that range.  A failure fails the save, not the write. */
 void holds_protect(const struct node *node, uint64_t begin, uint64_t end);
+
+/* ---- syncs.c ---- */
+
+void syncs_note(const struct node *node);
+/* A name of this file has been renamed or removed.  `st` is from before that. */
+void syncs_note_name(const struct stat *st, bool is_removed);
 
 /* ---- operations.c ---- */
 

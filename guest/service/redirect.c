@@ -5,9 +5,12 @@
  * Listening on the called ports instead would take them from the program, and could not cover all of them.
  *
  * This grants nothing: a command can use the proxy's port anyway, and the node checks every call.  So it does
- * no harm that a command can change a call's arguments after they were read. */
+ * no harm that a command can change a call's arguments after they were read.
+ *
+ * A process can have only one such filter, so it also shows sync and syncfs, which Linux keeps from FUSE. */
 #include "guest/service/service.h"
 
+#include "guest/disk/disk.h"
 #include "sinks/exec/filters/filters.h"
 
 #include <arpa/inet.h>
@@ -34,6 +37,7 @@ union descriptor_message {
 
 /* Each command sends its filter's descriptor from the second to the first. */
 static int filters[2] = {-1, -1};
+static const struct guest *guest;
 
 /* ---- in a command, before it is executed ---- */
 
@@ -137,6 +141,8 @@ static struct seccomp_notif_resp decide(int filter, const struct seccomp_notif *
     const struct seccomp_notif_resp go_on = {.id = call->id, .flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE};
     union socket_address to = {.v6 = {0}};
     char host[HOST_CAP];
+    if (call->data.nr != SYS_connect)
+        return disk_sync_all(guest) ? go_on : (struct seccomp_notif_resp){.id = call->id, .error = -errno};
     if (!read_address(call, &to) || !to.v4.sin_port || !find_host(&to, host)) return go_on;
     int fd = take_socket(call, to.any.sa_family);
     if (fd >= 0 && ioctl(filter, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) != 0) close_fd(&fd);
@@ -180,5 +186,6 @@ bool redirect_start(struct guest *g)
     if (socketpair(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, filters) != 0) return false;
     loop_watch(filters[0], POLLIN, on_filter, NULL);
     g->prepare_command = intercept;
+    guest = g;
     return true;
 }

@@ -150,6 +150,16 @@ static int take(struct save *save, bool full, struct dsdn_error *error)
     return rc;
 }
 
+/* Output waits for this, and what the program has synced is on the disk. */
+static int take_running(struct save *save, struct dsdn_error *error)
+{
+    disk_lock();
+    int rc = read_with_records(save->s, READ_CHANGES, error);
+    if (!rc) rc = compare(save, false, error);
+    disk_unlock();
+    return rc;
+}
+
 void save_read_ahead(struct service *s)
 {
     disk_lock();
@@ -209,6 +219,7 @@ static bool obey(struct save *save, int type, struct dsdn_view body, struct dsdn
     struct service *s = save->s;
     if (!save->changes && (type == DSDN_GUEST_RECORD_START || type == DSDN_GUEST_RECORD_FULL))
         return !take(save, type == DSDN_GUEST_RECORD_FULL, error);
+    if (!save->changes && type == DSDN_GUEST_RECORD_WAITING && s->gate) return !take_running(save, error);
     if (save->is_sent && type == DSDN_GUEST_RECORD_END && !save->records.out_len) {
         for (size_t i = 0; i < save->change_cnt; i++)
             item_assign(&save->changes[i].entry->saved, save->changes[i].item);

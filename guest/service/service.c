@@ -39,12 +39,14 @@ static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const
 {
     (void)head, (void)head_len;
     if (kind != DSDN_GUEST_STREAM_CONNECT) settle(self);
+    if (kind == DSDN_GUEST_STREAM_SAVE || kind == DSDN_GUEST_STREAM_GATE) mux_exempt(stream);
     switch (kind) {
     case DSDN_GUEST_STREAM_RUN: program_accept(self, stream); break;
     case DSDN_GUEST_STREAM_CONNECT: connect_accept(self, stream); break;
     case DSDN_GUEST_STREAM_EXEC: exec_accept(self, stream); break;
     case DSDN_GUEST_STREAM_RESTORE: restore_accept(self, stream); break;
     case DSDN_GUEST_STREAM_SAVE: save_accept(self, stream); break;
+    case DSDN_GUEST_STREAM_GATE: gate_accept(self, stream); break;
     default: mux_reset(stream, MUX_REFUSED, "dsdn-guest does not know this kind of stream");
     }
 }
@@ -80,6 +82,7 @@ static void serve(struct service *s)
             left = WATCH_MS;
             tick = now_ms() + left;
         }
+        gate_ask(s);
         if (s->ended || mux_send(s->mux, s->channel)) return;
         loop_watch(s->channel, mux_output(s->mux, NULL) ? POLLIN | POLLOUT : POLLIN, on_channel, s);
         loop_wait((int)left);
@@ -91,7 +94,7 @@ void service_run(struct guest *g, int channel)
     static struct service s;
     s = (struct service){.g = g, .channel = channel, .tree = tree_new()};
     s.kept = kept_new(&s);
-    s.mux = must(mux_new(&(struct mux_options){.streams_max = STREAMS_MAX, .accept = on_stream, .self = &s}));
+    s.mux = must(mux_new(&(struct mux_options){.streams_max = STREAMS_MAX, .accept = on_stream, .self = &s, .holds = gate_is_shut}));
     if (fcntl(channel, F_SETFL, O_NONBLOCK) != 0 || !loop_open() || !proxy_listen(&s) ||
         !resolver_start() || !redirect_start(g)) {
         guest_fail(g, "preparing the service");

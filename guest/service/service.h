@@ -81,6 +81,7 @@ struct service {
     bool data_incomplete; /* a restore has not succeeded, so nothing may run or be saved */
     struct tree *tree;
     struct kept *kept;
+    struct gate *gate; /* NULL: there is no GATE stream */
 };
 
 /* ---- service.c ---- */
@@ -153,6 +154,14 @@ void volumes_remove_guard(struct guest *g);
 void exec_accept(struct service *s, struct mux_stream *stream);
 void exec_reaped(struct service *s, pid_t pid, int status);
 bool exec_has_session(const struct service *s, pid_t session);
+
+/* ---- gate.c ---- */
+
+void gate_accept(struct service *s, struct mux_stream *stream);
+/* For `holds` of the multiplexer. */
+bool gate_is_shut(void *service);
+/* gate_ask tells the host of output that waits.  Call it before sending. */
+void gate_ask(struct service *s);
 
 /* ---- processes.c ---- */
 

@@ -236,7 +236,7 @@ static struct mux_link *create(const struct mux_link_options *options, bool init
                            .handle_cnt = 2,
                            .fd = -1};
     l->mux = mux_new(
-        &(struct mux_options){initiator, options->streams_max, options->accept ? on_stream : NULL, wake, l});
+        &(struct mux_options){initiator, options->streams_max, options->accept ? on_stream : NULL, wake, l, NULL});
     if (!l->mux) {
         free(l);
         return NULL;

@@ -22,6 +22,7 @@ enum {
     DATA_STARVED = 1,        /* the argument of a frame that leaves the sender almost no credit */
     OUTPUT_HIGH = 256 << 10, /* with so much unsent, streams wait for their turn ... */
     SHORT_WRITE = 4096,      /* ... except to write this much, if none of it is theirs */
+    HELD_HIGH = 2 << 20,     /* with so much held, streams that are not exempt wait */
     GROWTH_FACTOR = 4,
 };
 
@@ -56,7 +57,7 @@ struct mux_stream {
     size_t promised; /* by the last mux_room */
     uint64_t written;
     uint64_t output_end; /* the position of its last data in all output */
-    bool wrote_all;
+    bool wrote_all, is_exempt;
 };
 
 TAILQ_HEAD(stream_list, mux_stream);
@@ -73,6 +74,9 @@ struct mux {
 
     struct buffer out;
     uint64_t sent;
+    struct buffer held;
+    uint64_t released;
+    bool is_crowded; /* a stream has lacked room while frames were held */
 
     struct frame frame; /* that is being received, once its header is whole */
     size_t header_len, payload_len;
@@ -138,12 +142,12 @@ static void fail(struct mux *m, const char *why)
     wake(m);
 }
 
-static void put_frame(struct mux *m, struct frame f, const void *payload)
+static void put_into(struct mux *m, struct buffer *b, struct frame f, const void *payload)
 {
-    if (m->out.len + HEADER_LEN + f.len > MUX_OUTPUT_MAX) fail(m, "the other end does not read");
+    if (m->out.len + m->held.len + HEADER_LEN + f.len > MUX_OUTPUT_MAX) fail(m, "the other end does not read");
     if (m->failure) return;
-    bool was_empty = !m->out.len;
-    uint8_t *to = buffer_extend(&m->out, HEADER_LEN + f.len);
+    bool was_empty = !b->len;
+    uint8_t *to = buffer_extend(b, HEADER_LEN + f.len);
     if (!to) {
         fail(m, "out of memory");
         return;
@@ -154,10 +158,20 @@ static void put_frame(struct mux *m, struct frame f, const void *payload)
     if (was_empty) wake(m);
 }
 
-static void put_close(struct mux *m, uint32_t id, enum mux_code code, const char *reason)
+static void put_frame(struct mux *m, struct frame f, const void *payload)
 {
-    put_frame(
-        m,
+    put_into(m, &m->out, f, payload);
+}
+
+static struct buffer *buffer_of(struct mux *m, const struct mux_stream *s)
+{
+    return m->options.holds && !s->is_exempt && (m->held.len || m->options.holds(m->options.self)) ? &m->held : &m->out;
+}
+
+static void put_close(struct mux *m, struct buffer *b, uint32_t id, enum mux_code code, const char *reason)
+{
+    put_into(
+        m, b,
         (struct frame){FRAME_CLOSE, (uint8_t)code, reason ? smaller(strlen(reason), MUX_REASON_MAX) : 0, id},
         reason);
 }
@@ -250,9 +264,9 @@ static void on_open(struct mux *m, const struct frame *f)
     if (s)
         m->options.accept(m->options.self, s, f->argument, m->payload, f->len);
     else if (m->options.accept)
-        put_close(m, f->id, MUX_BUSY, "too many streams are open");
+        put_close(m, &m->out, f->id, MUX_BUSY, "too many streams are open");
     else
-        put_close(m, f->id, MUX_REFUSED, "this end accepts no streams");
+        put_close(m, &m->out, f->id, MUX_REFUSED, "this end accepts no streams");
 }
 
 static void on_data(struct mux *m, const uint8_t *bytes, size_t len)
@@ -360,6 +374,7 @@ void mux_free(struct mux *m, enum mux_code code, const char *reason)
     for (size_t i = 0; i < m->stream_cnt; i++) m->streams[i]->mux = NULL;
     free(m->streams);
     free(m->out.bytes);
+    free(m->held.bytes);
     free(m);
 }
 
@@ -394,6 +409,35 @@ size_t mux_stream_count(const struct mux *m)
     return m->stream_cnt;
 }
 
+/* ---- held frames ---- */
+
+uint64_t mux_held_end(const struct mux *m)
+{
+    return m->held.len ? m->released + m->held.len : 0;
+}
+
+void mux_release(struct mux *m, uint64_t end)
+{
+    const size_t len = end > m->released ? smaller(end - m->released, m->held.len) : 0;
+    if (!len) return;
+    uint8_t *to = buffer_extend(&m->out, len);
+    if (!to) {
+        fail(m, "out of memory");
+        return;
+    }
+    memcpy(to, m->held.bytes + m->held.at, len);
+    buffer_drop(&m->held, len, OUTPUT_HIGH);
+    m->released += len;
+    for (size_t i = 0; m->is_crowded && i < m->stream_cnt; i++) mark_ready(m, m->streams[i]);
+    m->is_crowded = false;
+    wake(m);
+}
+
+void mux_exempt(struct mux_stream *s)
+{
+    s->is_exempt = true;
+}
+
 /* ---- opening and releasing streams ---- */
 
 struct mux_stream *mux_open(struct mux *m, uint8_t kind, const void *head, size_t head_len)
@@ -402,7 +446,7 @@ struct mux_stream *mux_open(struct mux *m, uint8_t kind, const void *head, size_
     while (find(m, m->next_id)) m->next_id += 2; /* numbers wrap around */
     struct mux_stream *s = add_stream(m, m->next_id);
     m->next_id += 2;
-    if (s) put_frame(m, (struct frame){FRAME_OPEN, kind, head_len, s->id}, head);
+    if (s) put_into(m, buffer_of(m, s), (struct frame){FRAME_OPEN, kind, head_len, s->id}, head);
     return s;
 }
 
@@ -415,7 +459,7 @@ void mux_watch(struct mux_stream *s, mux_event_fn *event, void *self)
 void mux_reset(struct mux_stream *s, enum mux_code code, const char *reason)
 {
     if (!s) return;
-    if (s->mux && !s->closed) put_close(s->mux, s->id, code, reason);
+    if (s->mux && !s->closed) put_close(s->mux, buffer_of(s->mux, s), s->id, code, reason);
     if (s->mux) remove_stream(s->mux, s);
     free(s->in.bytes);
     free(s->reason);
@@ -497,12 +541,14 @@ bool mux_at_end(const struct mux_stream *s)
 
 static size_t output_room(const struct mux *m, const struct mux_stream *s)
 {
+    if (m->held.len >= HELD_HIGH && !s->is_exempt) return 0;
     if (m->out.len + SHORT_WRITE <= OUTPUT_HIGH) return OUTPUT_HIGH - m->out.len;
     return s->output_end <= m->sent && m->out.len < MUX_OUTPUT_MAX / 2 ? SHORT_WRITE : 0;
 }
 
 static void wait_for_turn(struct mux *m, struct mux_stream *s)
 {
+    m->is_crowded |= m->held.len >= OUTPUT_HIGH / 2;
     if (s->is_waiting || m->out.len < OUTPUT_HIGH / 2) return;
     TAILQ_INSERT_TAIL(&m->waiting, s, in_waiting);
     s->is_waiting = true;
@@ -526,8 +572,9 @@ size_t mux_write(struct mux_stream *s, const void *bytes, size_t len)
     for (size_t at = 0, part; at < len; at += part) {
         part = smaller(len - at, DATA_MAX);
         s->credit -= part;
-        put_frame(m, (struct frame){FRAME_DATA, s->credit < SHORT_WRITE ? DATA_STARVED : 0, part, s->id},
-                  (const uint8_t *)bytes + at);
+        put_into(m, buffer_of(m, s),
+                 (struct frame){FRAME_DATA, s->credit < SHORT_WRITE ? DATA_STARVED : 0, part, s->id},
+                 (const uint8_t *)bytes + at);
         s->output_end = m->sent + m->out.len;
     }
     s->written += len;
@@ -539,6 +586,6 @@ size_t mux_write(struct mux_stream *s, const void *bytes, size_t len)
 void mux_finish(struct mux_stream *s)
 {
     if (!s->closed && !s->wrote_all)
-        put_frame(s->mux, (struct frame){.type = FRAME_FINISH, .id = s->id}, NULL);
+        put_into(s->mux, buffer_of(s->mux, s), (struct frame){.type = FRAME_FINISH, .id = s->id}, NULL);
     s->wrote_all = true;
 }

@@ -54,6 +54,7 @@ struct mux_options {
     mux_accept_fn *accept;    /* NULL: streams get MUX_REFUSED */
     void (*wake)(void *self); /* there is output now, or a failure; it must only take note.  May be NULL. */
     void *self;
+    bool (*holds)(void *self); /* what a stream sends now has to wait for mux_release.  May be NULL. */
 };
 
 /* ---- the channel ---- */
@@ -74,6 +75,14 @@ const char *mux_failure(const struct mux *m);
 /* mux_ping makes the other end send something.  Pings are answered without the owner's help. */
 void mux_ping(struct mux *m);
 size_t mux_stream_count(const struct mux *m);
+
+/* Frames that are held keep their order, so later ones wait behind them.  Credit and pings never wait.
+ * mux_held_end returns the position of their end, or 0 if none waits. */
+uint64_t mux_held_end(const struct mux *m);
+/* mux_release sends those before a position.  It is for a callback of mux_input, which then tells the writers. */
+void mux_release(struct mux *m, uint64_t end);
+/* Nothing of this stream is held.  Call it before the stream sends anything. */
+void mux_exempt(struct mux_stream *s);
 
 /* ---- streams ---- */
 

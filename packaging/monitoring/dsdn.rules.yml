@@ -263,6 +263,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} cannot isolate Linux programs", runbook: the-sandbox-is-unavailable}
+      - alert: DsdnServiceOutdated
+        expr: dsdn_services_outdated > 0
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "a service on {{ $labels.instance }} waits for the node with its newest writes, or for its owner's `dsdn service take-over`", runbook: "reference/services.md#when-the-newest-writes-are-on-a-lost-node"}
       - alert: DsdnMirrorFails
         expr: dsdn_unready{reason=~"DATABASE|NATS"} == 1
         for: 5m

@@ -47,6 +47,7 @@ tests:
       - {series: 'dsdn_log_height{instance="behind"}', values: "800+10x120"}
       - {series: 'dsdn_head_height{instance="behind too"}', values: "1000+10x120"}
       - {series: 'dsdn_log_height{instance="behind too"}', values: "500x120"}
+      - {series: 'dsdn_services_outdated{instance="older copy"}', values: "1x120"}
       - {series: 'dsdn_state_outgrown{instance="large"}', values: "1x120"}
       - {series: 'dsdn_clock_differs{instance="clock"}', values: "1x120"}
       - {series: 'dsdn_log_evidence_total{instance="twice"}', values: "0+1x120"}
@@ -85,6 +86,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="DsdnRestarting", instance="loop"}', value: 1}
           - {labels: '{alertname="DsdnNotReady", instance="any reason"}', value: 1}
+          - {labels: '{alertname="DsdnServiceOutdated", instance="older copy"}', value: 1}
           - {labels: '{alertname="DsdnStateOutgrown", instance="large"}', value: 1}
           - {labels: '{alertname="DsdnDiskFull", instance="full node"}', value: 1}
           - {labels: '{alertname="DsdnDiskFull", instance="full gateway"}', value: 1}

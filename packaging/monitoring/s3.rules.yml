@@ -5,7 +5,7 @@ groups:
       - alert: DsdnS3WritesNotCommitted
         expr: dsdn_s3_unpublished_age_seconds > 1800
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} has had writes only on its own disk for over 30 minutes; see its /ready", runbook: an-s3-gateway-cannot-commit}
+        annotations: {summary: "{{ $labels.instance }} has had uncommitted writes for over 30 minutes; see its /ready", runbook: an-s3-gateway-cannot-commit}
       - alert: DsdnS3SpoolFills
         expr: dsdn_s3_unpublished_bytes > 0.8 * dsdn_s3_spool_limit_bytes
         for: 15m
@@ -26,11 +26,11 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} cannot sync or commit its writes", runbook: an-s3-gateway-cannot-commit}
-      - alert: DsdnS3MirrorFails
-        expr: dsdn_unready{reason="MIRROR"} == 1
+      - alert: DsdnS3Takeover
+        expr: dsdn_unready{reason="TAKEOVER"} == 1
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} cannot write to the mirror of its spool, so each write waits for a commit", runbook: an-s3-gateway-cannot-commit}
+        annotations: {summary: "{{ $labels.instance }} cannot write to a bucket, because a takeover has not ended; see its /ready", runbook: an-s3-gateway-cannot-commit}
       - alert: DsdnS3Conflicts
         expr: increase(dsdn_s3_conflicts_total[1h]) > 0
         labels: {severity: ticket}

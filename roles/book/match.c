@@ -151,11 +151,21 @@ static bool among(const uint32_t *rows, uint32_t cnt, uint32_t row)
     return false;
 }
 
+static bool is_wanted(const struct dsdn_state *s, const struct dsdn_row_renewal *r, uint32_t node)
+{
+    if (dsdn_renewal_takes_any_node(r) || among(r->nodes, r->nodes_cnt, node)) return true;
+    if (node == DSDN_NO_ROW) return false;
+    const uint8_t *operator = dsdn_node_at(s, node)->operator;
+    for (uint32_t at = 0; at < r->operators_len; at += 32)
+        if (dsdn_equal32(r->operators + at, operator)) return true;
+    return r->recommended && dsdn_operator_allowed(s, operator);
+}
+
 bool dsdn_renewal_accepts(const struct dsdn_state *s, const struct dsdn_row_renewal *r, const uint8_t node[32], uint64_t time_ms)
 {
     uint32_t row = dsdn_worker_find(s, node);
     if (row == DSDN_NO_ROW || dsdn_worker_at(s, row)->cpu < r->cpu || dsdn_worker_at(s, row)->memory_mb < r->memory_mb) return false;
-    return (!r->nodes_cnt || among(r->nodes, r->nodes_cnt, dsdn_node_find(s, node))) && can_trade(s, node, r->buyer, time_ms);
+    return is_wanted(s, r, dsdn_node_find(s, node)) && can_trade(s, node, r->buyer, time_ms);
 }
 
 struct vacancy {
@@ -174,9 +184,13 @@ static bool fills(const struct dsdn_state *s, const struct vacancy *v, const str
     return !among(v->others, v->other_cnt, node) && !among(r->avoided, r->avoided_cnt, node);
 }
 
+/* No index leads from an operator to its offers, so a renewal that names operators has to look past those of all others. */
+enum { SEARCHED_OFFERS = 256, SEARCHED_OFFERS_FOR_OPERATORS = 4096 };
+
 static uint32_t first_to_fill(struct heads *h, const struct dsdn_state *s, const struct vacancy *v)
 {
-    for (uint32_t left = DSDN_BOOK_ROWS * DSDN_BOOK_ROWS, row; left && (row = take_best(h, s)) != DSDN_NO_ROW; left--) {
+    const uint32_t most = dsdn_renewal_names_operators(v->renewal) ? SEARCHED_OFFERS_FOR_OPERATORS : SEARCHED_OFFERS;
+    for (uint32_t left = most, row; left && (row = take_best(h, s)) != DSDN_NO_ROW; left--) {
         if (dsdn_quote_at(s, row)->price > v->renewal->price) break;
         if (fills(s, v, dsdn_quote_at(s, row))) return row;
     }
@@ -194,11 +208,11 @@ uint32_t dsdn_contract_renewalfer(const struct dsdn_state *s, const struct dsdn_
         uint32_t node = k ? dsdn_node_find(s, k->node) : DSDN_NO_ROW;
         if (node != DSDN_NO_ROW) v.others[v.other_cnt++] = node;
     }
-    if (!r->nodes_cnt) {
-        heads_of_shelves(&heads, s, &order);
-        return first_to_fill(&heads, s, &v);
-    }
     uint32_t best = DSDN_NO_ROW;
+    if (!r->nodes_cnt || dsdn_renewal_names_operators(r)) {
+        heads_of_shelves(&heads, s, &order);
+        best = first_to_fill(&heads, s, &v);
+    }
     for (uint32_t i = 0; i < r->nodes_cnt; i++) {
         heads_of_node(&heads, s, &order, dsdn_node_at(s, r->nodes[i])->id);
         uint32_t row = first_to_fill(&heads, s, &v);

@@ -104,7 +104,18 @@ bool dsdn_book_awaits_heartbeat(const struct dsdn_state *s, const uint8_t node[3
 
 /* ---- renewals ---- */
 
-#define DSDN_RENEWAL_PLACES 8u /* of one order */
+#define DSDN_RENEWAL_PLACES    8u /* of one order */
+#define DSDN_RENEWAL_OPERATORS 7u /* that one can name */
+
+static inline bool dsdn_renewal_names_operators(const struct dsdn_row_renewal *r)
+{
+    return r->recommended || r->operators_len;
+}
+
+static inline bool dsdn_renewal_takes_any_node(const struct dsdn_row_renewal *r)
+{
+    return !r->nodes_cnt && !dsdn_renewal_names_operators(r);
+}
 
 /* dsdn_renewal_row returns the row `renewal` at a place of an order, or DSDN_NO_ROW.  Unlike its contract, it keeps its key. */
 uint32_t dsdn_renewal_row(const struct dsdn_state *s, const uint8_t order_key[32], uint8_t place);

@@ -269,6 +269,11 @@ static void set_terms(const struct dsdn_state *s, struct dsdn_row_renewal *r,
     memset(r->nodes, 0, sizeof r->nodes);
     r->nodes_cnt = (uint8_t)e->nodes.count;
     for (size_t i = 0; i < e->nodes.count; i++) r->nodes[i] = dsdn_node_find(s, e->nodes.items + 32 * i);
+    static_assert(sizeof r->operators == 32 * DSDN_RENEWAL_OPERATORS);
+    memset(r->operators, 0, sizeof r->operators);
+    r->operators_len = (uint8_t)(32 * e->operators.count);
+    if (r->operators_len) memcpy(r->operators, e->operators.items, r->operators_len);
+    r->recommended = e->recommended;
     const struct dsdn_row_contract *k = dsdn_contract_running(s, e->contract);
     if (!k || dsdn_equal32(r->contract, k->contract)) return;
     memcpy(r->contract, k->contract, 32);

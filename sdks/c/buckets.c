@@ -64,6 +64,7 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,
                                   .home = client->options.home,
+                                  .client = &client->options,
                                   .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, NULL},
                                   .options = {.dry_run = o->dry_run,
                                               .deletes = o->deletes,
@@ -72,6 +73,7 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
                                               .exclude_from = o->exclude_from,
                                               .replaces = o->replace || o->operation == SDK_SYNC,
                                               .force = o->force,
+                                              .allow_secrets = o->allow_secrets,
                                               .type = o->type,
                                               .excludes = (const char *const *)o->exclude.items,
                                               .exclude_cnt = (uint32_t)o->exclude.cnt}};

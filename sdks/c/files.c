@@ -40,7 +40,8 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
                                    .copies = (uint32_t)o->copies,
                                    .days = (uint32_t)o->days,
                                    .cipher = o->cipher,
-                                   .tier = o->tier};
+                                   .tier = o->tier,
+                                   .allow_secrets = o->allow_secrets};
     sdk_stage(call, "uploading", 0, 95);
     int rc = read_readers(&o->readers, readers, error);
     if (!rc && o->erasure) rc = client_erasure_parse(o->erasure, &put, error);

@@ -48,6 +48,7 @@ static const struct option {
     {"path", TEXT, AT(path), UPLOAD | DOWNLOAD | PUT | GET | DEPLOY, DEPLOY, 0, 0},
     {"owner", TEXT, AT(owner), BALANCE | DOWNLOAD, 0, 0, 0},
     {"public", FLAG, AT(is_public), STORING | DEPLOY, 0, 0, 0},
+    {"allow_secrets", FLAG, AT(allow_secrets), STORING | RUN, 0, 0, 0},
     {"readers", STRINGS, AT(readers), UPLOAD, 0, 0, 0},
     {"type", TEXT, AT(type), UPLOAD | PUT, 0, 0, 0},
     {"cipher", TEXT, AT(cipher), STORING, 0, 0, 0},
@@ -87,6 +88,7 @@ static const struct option {
     {"args", STRINGS, AT(args), RUN, 0, 0, 0},
     {"env", VARIABLES, AT(env), RUN, 0, 0, 0},
     {"dirs", STRINGS, AT(dirs), RUN, 0, 0, 0},
+    {"on", STRINGS, AT(on), DEPLOY, 0, 0, 0},
     {"seed", TEXT, AT(seed), RUN, 0, 0, 0},
     {"time", NUMBER, AT(time), RUN, 0, 1, INT64_MAX},
     {"priority", TEXT, AT(priority), RUN, 0, 0, 0},
@@ -120,7 +122,7 @@ static const struct {
     {REMOVE, true, "all", "name"},              {STATUS, false, "workload", "file"},
     {STATUS, false, "workload", "deployment"},  {STATUS, false, "file", "deployment"},
     {REMOVE | UNDELETE, true, "version_id", "key"}, {REMOVE, false, "version_id", "recursive"},
-    {REMOVE, true, "bypass_governance", "version_id"},
+    {REMOVE, true, "bypass_governance", "version_id"}, {STORING, true, "allow_secrets", "public"},
 };
 
 /* ---- values ---- */

@@ -51,11 +51,11 @@ struct sdk_options {
     const char *program, *input_path, *seed, *priority, *workload, *file, *deployment;
     const char *mode, *requirements, *base, *image_publisher;
     const char *exclude_from, *version_id, *state, *at;
-    struct sdk_strings readers, exclude, args, env /* NAME=VALUE */, dirs;
+    struct sdk_strings readers, exclude, args, env /* NAME=VALUE */, dirs, on;
     uint64_t space, timeout, gas_price, read_budget, copies, days, offset, length;
     uint64_t nodes, steps, seconds, processes, memory, max_fee, time;
     bool is_public, replace, force, flush, recursive, all, deletes, checksum, no_ignore, dry_run, check, soft, full;
-    bool deleted, bypass_governance;
+    bool deleted, bypass_governance, allow_secrets;
     struct dsdn_json_document document; /* owns the strings */
 };
 

@@ -5,6 +5,7 @@
 #include "client/deploy/deploy.h"
 #include "client/deploy/outgoing.h"
 #include "client/deploy/priority.h"
+#include "client/work/privacy.h"
 #include "client/work/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
@@ -32,16 +33,6 @@ static int check_image_options(const struct sdk_options *o, enum program_form fo
     return DSDN_OK;
 }
 
-/* A call has no --force, and must not begin to fail, so the check only warns.  The run itself refuses a key of
- * DSDN, and reports a file that cannot be read. */
-static void warn_of_secrets(const struct dsdn *client, const struct dsdn_run_options *options,
-                            const struct local_image *image)
-{
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    if (outgoing_check_run(client, &(struct outgoing_run){options, image, .force = true}, &why))
-        agent_warn(client, "warning: the search for secrets has ended early: %s", why.message);
-}
-
 static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32],
                         struct dsdn_error *error)
 {
@@ -53,7 +44,7 @@ static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const s
     sdk_stage(call, "building", 0, 0);
     int rc = image_source_open(&source, &(struct image_settings){.publisher = o->image_publisher, .base = o->base}, &client->options, client, error);
     if (!rc) rc = image_run_build(&run, o->program, o->requirements, &image, error);
-    if (!rc) warn_of_secrets(client, options, &image);
+    if (!rc) rc = outgoing_check_run(client, &(struct outgoing_run){options, &image, .force = o->allow_secrets, .is_of_library = true}, error);
     if (!rc) sdk_stage(call, "submitting", 0, 50);
     if (!rc) rc = image_run_submit(&run, options, &(struct work_terms){.auction = false}, workload, error);
     local_image_free(&image);
@@ -89,10 +80,10 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .folders = (const char *const *)o->dirs.items,
                                          .folder_cnt = o->dirs.cnt,
                                          .seed = o->seed,
-                                         .start_s = o->time};
+                                         .start_s = o->time,
+                                         .allow_secrets = o->allow_secrets};
     uint8_t workload[32] = {0};
     char hex[65];
-    if (form == PROGRAM_OTHER) warn_of_secrets(client, &run, NULL);
     if (form == PROGRAM_OTHER) sdk_stage(call, "submitting", 0, 50);
     rc = form == PROGRAM_OTHER ? dsdn_run_workload(client, &run, workload, error) : submit_image(call, client, &run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
@@ -185,7 +176,9 @@ static struct deploy_options options_for_deploy(struct dsdn_sdk_call *call, cons
 
 int sdk_deploy(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
-    const struct deploy_options options = options_for_deploy(call, call->options.name);
+    struct deploy_options options = options_for_deploy(call, call->options.name);
+    struct privacy privacy = {.on = (const char *const *)call->options.on.items, .on_cnt = call->options.on.cnt};
+    options.privacy = privacy.on_cnt ? &privacy : NULL;
     struct deployment deployment;
     struct deploy_run run = {.output = NULL};
     int rc = deploy_project(client, call->options.path, &options, &deployment, &run, error);

@@ -34,6 +34,8 @@ type UploadOptions struct {
 	Erasure string   `json:"erasure,omitempty"`
 	Lock    string   `json:"lock,omitempty"` // a duration, as for Lock
 	Tier    string   `json:"tier,omitempty"`
+
+	AllowSecrets bool `json:"allow_secrets,omitempty"` // publish also what the check for secrets refuses
 }
 
 // LockOptions are the options of Lock.
@@ -71,6 +73,8 @@ type PutOptions struct {
 	Type   string `json:"type,omitempty"`
 	Flush  *bool  `json:"flush,omitempty"` // nil means true. With false, a later Flush publishes the write
 	Force  bool   `json:"force,omitempty"` // keep no conflict copy, and accept an empty pipe
+
+	AllowSecrets bool `json:"allow_secrets,omitempty"` // publish also what the check for secrets refuses
 }
 
 // GetOptions are the options of Get and GetFile.
@@ -107,6 +111,8 @@ type SyncOptions struct {
 	NoIgnore bool     `json:"no_ignore,omitempty"`
 
 	ExcludeFrom string `json:"exclude_from,omitempty"` // a file of patterns
+
+	AllowSecrets bool `json:"allow_secrets,omitempty"` // publish also what the check for secrets refuses
 }
 
 // DeployOptions are the options of Deploy.
@@ -115,6 +121,8 @@ type DeployOptions struct {
 	Public bool   `json:"public,omitempty"`
 	Days   int    `json:"days,omitempty"`
 	Force  bool   `json:"force,omitempty"`
+	// On names the operators or nodes that may run a service, as --on does.
+	On []string `json:"on,omitempty"`
 }
 
 // RunOptions are the options of Run.
@@ -135,6 +143,8 @@ type RunOptions struct {
 	Copies    int               `json:"copies,omitempty"`
 	Days      int               `json:"days,omitempty"`
 	MaxFee    uint64            `json:"max_fee,string,omitempty"`
+
+	AllowSecrets bool `json:"allow_secrets,omitempty"` // publish also what the check for secrets refuses
 
 	// These are for scripts and images.
 	Mode           string `json:"mode,omitempty"` // "exact" or "fast"

@@ -110,6 +110,8 @@ export interface ConnectOptions extends CallOptions {
 
 export interface StoreOptions extends CallOptions {
   public?: boolean;
+  /** Publishes also what the check for secrets refuses. */
+  allowSecrets?: boolean;
   cipher?: string;
   copies?: number;
   days?: number;
@@ -118,7 +120,7 @@ export interface UploadOptions extends StoreOptions { type?: string; readers?: s
 export interface PutOptions extends StoreOptions { type?: string; flush?: boolean; force?: boolean }
 export interface SyncOptions extends StoreOptions { delete?: boolean; checksum?: boolean; dryRun?: boolean; exclude?: string[]; excludeFrom?: string; noIgnore?: boolean; force?: boolean }
 export interface ReadOptions extends CallOptions { offset?: number; length?: number }
-export interface DeployOptions extends CallOptions { name?: string; public?: boolean; days?: number; force?: boolean }
+export interface DeployOptions extends CallOptions { name?: string; public?: boolean; days?: number; force?: boolean; on?: string[] }
 
 export interface RunOptions extends CallOptions {
   input?: Data;
@@ -127,6 +129,8 @@ export interface RunOptions extends CallOptions {
   env?: Record<string, string>;
   dirs?: string[];
   seed?: string;
+  /** Publishes also what the check for secrets refuses. */
+  allowSecrets?: boolean;
   priority?: 'low' | 'normal' | 'high';
   /** This and the next three are for scripts and images. */
   mode?: 'exact' | 'fast';

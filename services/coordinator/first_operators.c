@@ -31,12 +31,20 @@ static void put_operator(struct table *t, const uint8_t key[32])
     put(t, name, strlen(name), 1);
 }
 
+static bool is_closed(const struct dsdn_ev_genesis_declared *g)
+{
+    return dsdn_genesis_parameter(g, DSDN_PARAMETER_gate_pilot) ||
+           dsdn_genesis_parameter(g, DSDN_PARAMETER_market_listed);
+}
+
 static void collect(struct table *t, const struct dsdn_ev_genesis_declared *g,
                     const struct genesis_keys *further)
 {
     const uint8_t *at = g->params.items;
     for (uint32_t i = 0; i < g->params.count; i++, at += 1 + *at + 8)
         put(t, at + 1, *at, dsdn_load64(at + 1 + *at));
+    for (uint32_t i = 0; further && i < further->cnt; i++) put_operator(t, further->keys[i]);
+    if (!is_closed(g)) return;
     at = g->validators.items;
     struct dsdn_rec_validator_entry v;
     for (uint32_t i = 0; i < g->validators.count; i++) {
@@ -45,7 +53,6 @@ static void collect(struct table *t, const struct dsdn_ev_genesis_declared *g,
         put_operator(t, v.id);
     }
     if (g->coordinator) put_operator(t, g->coordinator);
-    for (uint32_t i = 0; further && i < further->cnt; i++) put_operator(t, further->keys[i]);
 }
 
 static int by_name(const void *a, const void *b)
@@ -72,9 +79,7 @@ int first_operators_list(struct dsdn_genesis *genesis, const struct genesis_keys
 {
     struct dsdn_ev_genesis_declared g = genesis->event;
     struct dsdn_genesis changed;
-    if (!dsdn_genesis_parameter(&g, DSDN_PARAMETER_gate_pilot) &&
-        !dsdn_genesis_parameter(&g, DSDN_PARAMETER_market_listed))
-        return DSDN_OK;
+    if (!is_closed(&g) && !(further && further->cnt)) return DSDN_OK;
     struct table *t = calloc(1, sizeof *t);
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of operators");
     collect(t, &g, further);

@@ -1,12 +1,12 @@
 /* first_operators.h: the operators that a genesis lists.  Without them, a network that admits only listed
- * operators would refuse its own hosts. */
+ * operators would refuse its own hosts.  Every network recommends those that it lists for services. */
 #ifndef DSDN_SERVICES_COORDINATOR_FIRST_OPERATORS_H
 #define DSDN_SERVICES_COORDINATOR_FIRST_OPERATORS_H
 
 #include "services/coordinator/genesis.h"
 
-/* Lists the sequencer, the validators and `further`, which may be NULL, if gate_pilot or market_listed is 1.
- * The caller frees *genesis in any case. */
+/* Lists `further`, which may be NULL.  If gate_pilot or market_listed is 1, it also lists the sequencer and
+ * the validators.  The caller frees *genesis in any case. */
 int first_operators_list(struct dsdn_genesis *genesis, const struct genesis_keys *further,
                          struct dsdn_error *error);
 

@@ -2,6 +2,7 @@
 
 #include "adapters/avail.h"
 #include "adapters/block_time.h"
+#include "adapters/clear_text.h"
 #include "adapters/primary.h"
 #include "log/key_file.h"
 #include "log/timing/block_time.h"
@@ -103,7 +104,8 @@ int genesis_open_primary(const struct genesis_options *o, struct genesis_primary
                                            .without_retries = true};
     struct dsdn_da_height height;
     memcpy(options.ns, o->ns, DSDN_NAMESPACE_LEN);
-    int rc = dsdn_primary_open(&options, &p->da, error);
+    int rc = dsdn_clear_text_check(o->da, o->token_file, error);
+    if (!rc) rc = dsdn_primary_open(&options, &p->da, error);
     if (rc) return rc;
     if (p->da->token_readable) notify(o, false, "other users can read the token in %s; run chmod 600 on it", o->token_file);
     if (p->da->token_exposed) notify(o, true, "warning: " DSDN_DA_TOKEN_EXPOSED, p->da->name);
@@ -348,6 +350,8 @@ static int check(const struct genesis_options *o, const struct profile *profile,
 {
     int rc = check_profile(o, profile, error);
     if (rc) return rc;
+    if (o->operators.cnt && (o->draft || catalogue_loaded(0)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--operator is not for a draft or a ledger");
     if ((o->accounts.balance_cnt || o->accounts.validator_cnt) && !level_of(o))
         return dsdn_fail(error, DSDN_E_USAGE, "%s needs --feature-level 1 or 2: level 0 has no tokens",
                          o->accounts.balance_cnt ? "--account" : "--staked");

@@ -51,7 +51,7 @@ struct genesis_options {
     struct genesis_keys founders; /* none: the members, the validators or the sequencer, except on a devnet */
     struct approver_options approvers; /* of a ledger */
     struct genesis_keys validators, emergency;
-    struct genesis_keys operators; /* are listed beside the validators (first_operators.h) */
+    struct genesis_keys operators; /* are listed, and so recommended (first_operators.h) */
     uint64_t quorum_threshold; /* percent */
     bool unsafe;               /* only warn of unsafe parameter values */
 

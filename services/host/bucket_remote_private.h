@@ -5,9 +5,11 @@
 #include "net/lines.h"
 #include "services/host/bucket_ahead.h"
 #include "services/host/bucket_census.h"
+#include "services/host/bucket_parts.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/payer.h"
 #include "services/host/tracker.h"
+#include "sinks/tails/network.h"
 #include "sinks/transfer/away.h"
 #include "sinks/transfer/exchange.h"
 #include "sinks/transfer/pace.h"
@@ -33,6 +35,8 @@ struct remote {
     struct fetching *fetches;
     struct pushing *pushes;
     struct checking *checks;
+    struct tail_network tails;
+    struct tail_transfer *tail_transfers;
     struct away_list away;                  /* nodes that did not take a push */
     struct away_list slow;                  /* nodes whose pieces are better decoded */
     uint64_t piece_begun_ms, piece_took_ms; /* of the last range of a piece that its holder delivered */
@@ -99,8 +103,6 @@ struct remote_label {
     char text[24];
 };
 struct remote_label remote_label(uint64_t pack, uint64_t volume);
-/* For a container or a volume. */
-bool remote_is_of_bucket(const struct dsdn_row_object *o, const struct bucket_id *bucket);
 /* The row of a pack's container, even one that is gone; or DSDN_NO_ROW. */
 uint32_t remote_container_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack);
 /* The row of a pack's chunk, even one that is to go; or DSDN_NO_ROW. */
@@ -130,6 +132,11 @@ void remote_checks_open(struct remote *r);
 bool remote_checks_take(struct remote *r, const struct dsdn_client_out *out);
 void remote_checks_turn(struct remote *r, uint64_t now_ms);
 void remote_checks_close(struct remote *r);
+
+/* ---- bucket_tails.c.  Writers and readers of tails are closed before the remote. ---- */
+
+void remote_tails_open(struct remote *r);
+bool remote_tails_take(struct remote *r, const struct dsdn_client_out *out);
 
 /* ---- bucket_transfers.c ---- */
 

@@ -284,7 +284,7 @@ static void take_pushed(struct remote *r, struct pushing *p, struct attempt *att
 bool remote_take(struct remote *r, const struct dsdn_client_out *out)
 {
     if (!out->transfer) return false;
-    if (remote_fetches_take(r, out) || remote_checks_take(r, out)) return true;
+    if (remote_tails_take(r, out) || remote_fetches_take(r, out) || remote_checks_take(r, out)) return true;
     for (struct pushing *p = r->pushes; p; p = p->next)
         for (uint32_t i = 0; i < p->attempt_cnt; i++)
             if (p->attempts[i].id == out->transfer) return take_pushed(r, p, &p->attempts[i], out), true;
@@ -295,6 +295,7 @@ void remote_transfers_open(struct remote *r)
 {
     remote_fetches_open(r);
     remote_checks_open(r);
+    remote_tails_open(r);
     r->calls.push = begin_push;
     r->calls.cancel_push = cancel_push;
 }

@@ -2,6 +2,7 @@
 #include "services/host/host.h"
 
 #include "adapters/avail.h"
+#include "adapters/clear_text.h"
 #include "log/machine.h"
 #include "log/ssh_agent.h"
 #include "log/remedy.h"
@@ -429,6 +430,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
     h->reading.passing_ms = READING_PASSES_MS;
     h->full.advice = service->disk_advice;
     int rc = service_lines(&h->lines, o->log_format, o->quiet, o->verbose, error);
+    if (!rc && !o->without_token) rc = dsdn_clear_text_check(o->da, o->token_file, error);
     if (!rc) log_signer(&h->lines);
     if (!o->state_dir && o->data) dsdn_pages_spill_to(o->data, dsdn_machine_memory_bytes() / 2);
     return rc || !o->state_dir ? rc : dsdn_pages_use_files(o->state_dir, DSDN_PAGES_FILES_FROM, error);

@@ -9,6 +9,7 @@
 #include "roles/dsdn.h"
 #include "services/host/light.h"
 #include "services/host/read_advice.h"
+#include "services/host/read_budget.h"
 #include "services/host/read_days.h"
 #include "services/host/read_ledger.h"
 #include "services/host/tracker.h"
@@ -35,6 +36,7 @@ enum {
     PENDING_MAX = 32,
     PAYLOAD_MAX = 96,
     KEPT_FEES = 8, /* the gas of so many transactions stays in the account */
+    NO_BUDGET = 1, /* base unit, which buys nothing; 0 stands for the default */
     MIB = 1 << 20,
     GIB = 1 << 30,
 };
@@ -421,6 +423,15 @@ bool read_payer_is_prepaying(const struct read_payer *p)
     return false;
 }
 
+bool read_payer_budget_left(const struct read_payer *p, uint64_t *left)
+{
+    struct read_ledger l;
+    if (!p || p->options.budget == NO_BUDGET || open_ledger(p, &l, NULL)) return false;
+    *left = dsdn_capped_sub(p->options.budget, l.totals.spent);
+    read_ledger_close(&l);
+    return true;
+}
+
 void read_payer_flush(struct read_payer *p)
 {
     if (p && p->active) settle(p);
@@ -445,7 +456,7 @@ struct read_payer_counts read_payer_counts(const struct read_payer *p)
 
 bool read_budget_parse(const char *text, uint64_t *budget)
 {
-    *budget = 1; /* which buys nothing */
+    *budget = NO_BUDGET;
     return strcmp(text, "0") == 0 || cli_tokens(text, budget);
 }
 

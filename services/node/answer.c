@@ -32,6 +32,7 @@ uint32_t node_figures(const void *self, struct figure *out)
     struct dsdn_serve_counts serve;
     struct dsdn_chunks_usage disk = {.stored_cnt = 0};
     const struct upkeep *u = &p->upkeep;
+    const struct tail_store_counts *tails = &p->tails.counts;
     struct dsdn_row_worker worker = node_worker(p);
     struct dsdn_node_bids bids = dsdn_node_bids(p->node);
     dsdn_node_counts(p->node, &node);
@@ -65,6 +66,12 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"reads", "charged_bytes", "bytes served to readers who pay", true, p->reads.charged_bytes},
         {"reads", "unpaid_bytes", "bytes served to other readers and nodes", true, p->reads.unpaid_bytes},
         {"reads", "waiting", "requests that wait for the free rate", false, p->reads.throttle.cnt},
+        {"tails", "kept", "journal tails that this node keeps for owners", false, tails->tails},
+        {"tails", "bytes", "bytes of their files", false, tails->bytes},
+        {"tails", "appended_bytes", "bytes appended to tails", true, tails->appended_bytes},
+        {"tails", "syncs", "syncs of tails", true, tails->syncs},
+        {"tails", "refused", "requests refused for lack of a lease or of room", true, tails->refused},
+        {"tails", "lost", "tails found damaged or missing", true, tails->damaged},
         {"shed", "remaining_bytes", "bytes that `dsdn-node shed` has yet to move", false, shed_remaining(p)},
         {"served", "requests", "chunk requests received", true, serve.requests},
         {"served", "refused", "chunk requests refused", true, serve.refused},

@@ -71,12 +71,13 @@ static void tell_unrecoverable(struct node_service *p)
 
 enum { SPARE_SHARE = 10 }; /* spare copies may take a tenth of the capacity */
 
-/* The node's capacity in the log is a promise; --quota may be less.  Spare copies and the reserve file come on top of it. */
+/* The node's capacity in the log is a promise; --quota, which includes the tails, may be less.  Spare copies and the reserve file come on top of it. */
 static void set_quota(struct node_service *p)
 {
     const struct dsdn_state *s = host_state(&p->host);
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint64_t quota = p->options->quota_gb << 30;
+    if (quota) quota = quota > p->tails.counts.bytes ? quota - p->tails.counts.bytes : 1;
     uint64_t capacity = row == DSDN_NO_ROW ? 0 : (uint64_t)dsdn_node_at(s, row)->capacity_gb << 30;
     dsdn_chunks_set_share(p->store, capacity / SPARE_SHARE, !quota ? UINT64_MAX : quota > capacity ? quota - capacity - DSDN_CHUNKS_RESERVE_BYTES : 0);
     if (capacity && (!quota || capacity < quota)) quota = capacity + DSDN_CHUNKS_RESERVE_BYTES;

@@ -13,6 +13,7 @@
 #include "services/node/probed.h"
 #include "services/node/reads.h"
 #include "services/node/shed.h"
+#include "services/node/tails.h"
 #include "services/host/relays.h"
 #include "sinks/exec/matrix/matrix.h"
 #include "sinks/node/door.h"
@@ -33,6 +34,7 @@ struct request {
     struct dsdn_job job;
     struct dsdn_door_visit visit;
     struct dsdn_results results;
+    struct tail_request tail;
     uint8_t payer[32]; /* of a GET that is charged */
     uint8_t *room;
     uint32_t len;
@@ -118,6 +120,7 @@ struct node_service {
     struct transfer transfers[DSDN_NODE_FETCHES_MAX];
 
     struct reads reads;
+    struct node_tails tails;
     struct upkeep upkeep;
     struct disk disk;
     struct denying *denying;

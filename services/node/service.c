@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -27,8 +28,7 @@ enum {
 
 void hosting_wake(struct node_service *p)
 {
-    if (!p->hosting->woken) loop_wake(&p->host.loop);
-    p->hosting->woken = true;
+    if (!atomic_exchange(&p->hosting->woken, true)) loop_wake(&p->host.loop);
 }
 
 struct hosted *hosting_find(const struct hosting *all, const uint8_t id[32])
@@ -407,6 +407,7 @@ static bool has_to_save(const struct hosted *h)
     return can_publish && !service_lease_same(&d->lease.spooled, &d->lease.published);
 }
 
+/* A standby stays until the active node has recorded that it goes on alone. */
 bool hosting_draining(void *self)
 {
     struct node_service *p = self;
@@ -414,7 +415,7 @@ bool hosting_draining(void *self)
     if (!all || !p->host.has_state) return false;
     if (!all->stopping_ms) all->stopping_ms = clock_ticks();
     for (struct hosted *h = TAILQ_FIRST(&all->services); h; h = TAILQ_NEXT(h, link))
-        if (has_to_save(h)) return clock_ticks() - all->stopping_ms < DRAIN_MS;
+        if (has_to_save(h) || (hosted_is_needed(h) && p->host.phase != HOST_STALLED)) return clock_ticks() - all->stopping_ms < DRAIN_MS;
     return false;
 }
 

@@ -7,6 +7,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -60,6 +61,28 @@ static int write_term(struct hosted *h, uint64_t term, bool is_volatile, struct 
     return DSDN_OK;
 }
 
+static int renew_id(struct hosted *h, struct hosted_changes *c, struct dsdn_error *error)
+{
+    char path[HOSTED_PATH_CAP];
+    randombytes_buf(&c->id, sizeof c->id);
+    c->id |= 1;
+    hosted_path(h, "changes/id", path);
+    return dsdn_io_write_file(&dsdn_io_system, path, &c->id, sizeof c->id, error);
+}
+
+static int read_id(struct hosted *h, struct hosted_changes *c, struct dsdn_error *error)
+{
+    char path[HOSTED_PATH_CAP];
+    uint8_t *bytes;
+    size_t len;
+    hosted_path(h, "changes/id", path);
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, HOSTED_PATH_CAP, &bytes, &len, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? renew_id(h, c, error) : rc;
+    c->id = len == sizeof c->id ? dsdn_load64(bytes) : 0;
+    free(bytes);
+    return c->id && !c->journal.was_damaged ? DSDN_OK : renew_id(h, c, error);
+}
+
 static int open_changes(struct hosted *h, struct dsdn_error *error)
 {
     char dir[HOSTED_PATH_CAP];
@@ -70,6 +93,7 @@ static int open_changes(struct hosted *h, struct dsdn_error *error)
     if (!rc) rc = dsdn_io_sync_parent(&dsdn_io_system, dir, error);
     if (!rc) rc = service_journal_open(&c->journal, &dsdn_io_system, dir, error);
     if (!rc) rc = read_term(h, c, error);
+    if (!rc) rc = read_id(h, c, error);
     if (rc) free(c);
     if (!rc) h->changes = c;
     return rc;
@@ -140,6 +164,14 @@ uint64_t hosted_changes_time(const struct hosted *h)
     return c->known_ms && c->known_state == chain_head(chain) ? c->known_ms : written_ms;
 }
 
+/* A node that was deposed may have gone on taking patches, which say nothing of what its successor did. */
+uint64_t hosted_known_time(const struct hosted *h)
+{
+    const struct service_lease *lease = spooled(h);
+    const bool was_deposed = !h->changes->is_copy && lease->loss.term == h->changes->ran_term + 1;
+    return MIN(hosted_changes_time(h), was_deposed ? MAX(lease->loss.from_ms, lease->saved_ms) : UINT64_MAX);
+}
+
 uint64_t hosted_changes_pin(const struct hosted *h)
 {
     const struct merge_job *job = &h->changes->saving;
@@ -180,8 +212,8 @@ void hosted_log_loss(struct hosted *h, const struct service_loss *loss, const ch
 void hosted_note_loss(struct hosted *h, const char *why)
 {
     struct service_loss *loss = &h->changes->loss;
-    *loss =
-        (struct service_loss){h->data.lease.published.term, hosted_changes_time(h), clock_time(), {0}, false};
+    *loss = (struct service_loss){
+        .term = h->data.lease.published.term, .from_ms = hosted_changes_time(h), .until_ms = clock_time()};
     memcpy(loss->node, h->node->key.public_key, 32);
     hosted_log_loss(h, loss, why);
 }
@@ -209,7 +241,7 @@ int hosted_note_run(struct hosted *h, struct dsdn_error *error)
     if (!rc) rc = write_term(h, lease->term, false, error);
     if (!rc && has_crashed) hosted_note_loss(h, "/data was in the memory of a guest that has ended");
     if (!rc && forgot) hosted_note_loss(h, "this node has lost its files");
-    if (!rc && !forgot && is_new && lease->loss.term == lease->term)
+    if (!rc && !forgot && is_new && lease->loss.term == lease->term && !lease->loss.is_whole)
         hosted_log_loss(h, &lease->loss, "the service has moved from a node that fell silent");
     return rc;
 }
@@ -218,6 +250,9 @@ void hosted_changes_drop(struct hosted *h, const struct dsdn_error *why)
 {
     struct service_journal *j = &h->changes->journal;
     bool has_guest = h->instance && h->instance->phase != INSTANCE_RESTORING && !h->instance->on_trial;
+    struct dsdn_error error;
+    if (renew_id(h, h->changes, &error)) hosted_log(h, DSDN_WARN, "%s", error.message);
+    h->changes->holding.sent.since_ms = 0;
     chain_cut(&j->chain, hosted_holds(h) ? spooled(h)->save_id : j->chain.base);
     service_journal_sweep(j);
     if (hosted_holds(h) && !has_guest)
@@ -376,7 +411,7 @@ static void step_merging(struct hosted *h)
     if (!job->is_wanted && !j->merging && clock_ticks() >= job->retry_ms && wants_merge(h, &pin)) {
         job->is_wanted = true;
         job->active_ms = clock_ticks();
-        error.code = begin_job(h, job, pin, &error);
+        error.code = begin_job(h, job, chain_merge_start(&j->chain, pin), &error);
         if (!error.code) error.code = patch_writer_new(j, &job->sum, UINT64_MAX, &job->writer, &error);
         if (error.code) end_job(job);
     }

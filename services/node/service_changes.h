@@ -4,11 +4,13 @@
  *                                  └──────service_changes.c──▶ bucket
  *
  * A guest is restored from the bucket and the journal, so a standby needs no further step to take over.
- * sinks/service/chain.h has the rules. */
+ * sinks/service/chain.h has the rules.  After a sync, service_hold.c keeps output back until the change has
+ * got there. */
 #ifndef DSDN_SERVICES_NODE_SERVICE_CHANGES_H
 #define DSDN_SERVICES_NODE_SERVICE_CHANGES_H
 
 #include "services/node/service_private.h"
+#include "sinks/service/hold.h"
 #include "sinks/service/merge.h"
 #include "sinks/service/records.h"
 
@@ -34,7 +36,9 @@ struct changes_sender {
     uint64_t state, time_ms; /* that the request tells of */
     uint64_t active_ms, next_ms;
     uint64_t states[CHAIN_MAX + 1]; /* of the standby, by its last answer */
-    size_t state_cnt, answer_len;
+    size_t state_cnt;
+    uint64_t journal;   /* its ID, by that answer */
+    bool leaves, needs; /* it has said that it does; the last request has said that output waits for it */
     uint64_t answered_ms, level_ms; /* as in struct save_facts */
     uint64_t copied_ms;             /* as in struct service_status */
     bool has_warned;
@@ -47,6 +51,21 @@ struct changes_receiver {
     uint64_t bytes, active_ms;
     uint64_t pin;
     bool has_pin;
+    bool tells;         /* the request asks for the ID of the journal */
+    uint64_t needed_ms; /* when the holder last said that its output waits for this node; 0: it does not */
+};
+
+/* At the active node, for one guest; only the consent is another node's. */
+struct holding {
+    struct hold hold;
+    uint64_t taken; /* the last question before the newest patch */
+    struct sent_patch {
+        uint64_t state, question;
+        uint64_t since_ms; /* 0: none is on its way to the standby */
+    } sent;
+    struct consent {
+        uint64_t term, given_ms;
+    } consent;
 };
 
 struct rescue {
@@ -59,6 +78,7 @@ struct rescue {
 
 struct hosted_changes {
     struct service_journal journal;
+    uint64_t id;                    /* random, and new whenever patches are lost */
     bool has_claimed;               /* the file `term` exists */
     uint64_t ran_term;              /* its content */
     uint64_t known_state, known_ms; /* /data was still in that state at this time of day */
@@ -72,6 +92,7 @@ struct hosted_changes {
 
     struct changes_sender sender;
     struct changes_receiver receiver;
+    struct holding holding;
     struct rescue rescue;
 };
 
@@ -93,6 +114,8 @@ int hosted_note_volatile(struct hosted *h, bool is_volatile, struct dsdn_error *
 
 /* The time of day up to which the bucket and the journal have all changes; 0: not known. */
 uint64_t hosted_changes_time(const struct hosted *h);
+/* The same for a node that would take over. */
+uint64_t hosted_known_time(const struct hosted *h);
 /* The latest state that the bucket has or is being given. */
 uint64_t hosted_changes_pin(const struct hosted *h);
 struct save_facts hosted_save_facts(const struct hosted *h);
@@ -107,6 +130,18 @@ void hosted_cancel_save(struct hosted *h);
 
 void hosted_copy_step(struct hosted *h);
 void hosted_copy_close(struct hosted *h);
+
+/* ---- service_hold.c ---- */
+
+/* `is_current` is as for hosted_changes_follow. */
+void hosted_hold_step(struct hosted *h, bool is_current);
+/* The journal has a patch to that state, which was begun after that question of the guest. */
+void hosted_hold_taken(struct hosted *h, uint64_t state, uint64_t question);
+/* Output has been waiting for a while. */
+bool hosted_is_holding(const struct hosted *h);
+/* This node may lack confirmed writes. */
+bool hosted_is_outdated(const struct hosted *h);
+bool hosted_has_consent(const struct hosted *h);
 
 /* ---- service_rescue.c ---- */
 

@@ -7,13 +7,18 @@
 
 #include "roles/amount.h"
 #include "services/node/service_instance.h"
+#include "sinks/buckets/bytes.h"
 
 #include <sys/param.h>
 #include <unistd.h>
 
 /* The head of a request is the service's ID, the pin, and the head of a patch.  That has an age in place of
- * its time, so the clocks of the two nodes need not agree. */
-enum { PIN_AT = 32, PATCH_AT = PIN_AT + 8, HEAD_LEN = PATCH_AT + PATCH_HEAD_LEN, RETRY_MS = 1000 };
+ * its time, so the clocks of the two nodes need not agree.  A last byte says whether output waits for the
+ * standby.  The answer to such a request ends with the ID of the journal, and a byte that says whether the
+ * standby is leaving.  Release 0.5.0 has none of these. */
+enum { PIN_AT = 32, PATCH_AT = PIN_AT + 8, NEEDS_AT = PATCH_AT + PATCH_HEAD_LEN, HEAD_LEN = NEEDS_AT + 1 };
+enum { ANSWER_END_LEN = 9, ANSWER_MAX = 8 * (CHAIN_MAX + 1) + ANSWER_END_LEN };
+enum { RETRY_MS = 1000, NEEDED_MS = 2 * CHAIN_TAKE_MS + RETRY_MS };
 
 static void on_stream(void *self, struct mux_stream *s)
 {
@@ -28,7 +33,7 @@ static void end_request(struct changes_sender *s)
     if (s->offset < s->end) close(s->fd);
     mux_close(s->stream);
     s->stream = NULL;
-    s->offset = s->end = s->answer_len = 0;
+    s->offset = s->end = 0;
 }
 
 static void fail_request(struct changes_sender *s)
@@ -46,7 +51,8 @@ static void begin_request(struct hosted *h, struct changes_sender *s)
     uint8_t head[HEAD_LEN];
     int n = chain_common(&j->chain, s->states, s->state_cnt);
     bool has_patch = n >= 0 && (uint32_t)n < j->chain.cnt;
-    bool has_news = n >= 0 && (has_patch || s->time_ms != hosted_changes_time(h));
+    bool has_news =
+        n >= 0 && (has_patch || s->time_ms != hosted_changes_time(h) || s->needs != hosted_needs_standby(h));
     if (!has_news && clock_ticks() < s->next_ms) return;
     int rc = has_patch ? service_journal_read(j, (uint32_t)n, &s->fd, &error) : DSDN_OK;
     if (rc == DSDN_E_CHECKSUM) hosted_changes_drop(h, &error);
@@ -65,6 +71,7 @@ static void begin_request(struct hosted *h, struct changes_sender *s)
     memcpy(head, h->id, 32);
     dsdn_store64(head + PIN_AT, hosted_changes_pin(h));
     patch_head_encode(&patch, head + PATCH_AT);
+    head[NEEDS_AT] = s->needs = hosted_needs_standby(h);
     s->stream = mux_link_open(h->peer.link, SERVICE_CHANGES, head, sizeof head);
     if (s->stream)
         mux_watch(s->stream, on_stream, h->node);
@@ -91,7 +98,14 @@ static bool send_some(struct hosted *h, struct changes_sender *s)
 static void take_answer(struct hosted *h, struct changes_sender *s)
 {
     const struct chain_of_patches *chain = &h->changes->journal.chain;
-    s->state_cnt = s->answer_len / sizeof *s->states;
+    uint8_t bytes[ANSWER_MAX];
+    size_t len = mux_read(s->stream, bytes, sizeof bytes);
+    const bool has_end = len >= ANSWER_END_LEN && len % sizeof *s->states;
+    if (has_end) len -= ANSWER_END_LEN;
+    s->journal = dsdn_load64(has_end ? bytes + len : s->node);
+    s->leaves = has_end && bytes[len + sizeof s->journal];
+    s->state_cnt = MIN(len, sizeof s->states) / sizeof *s->states;
+    memcpy(s->states, bytes, s->state_cnt * sizeof *s->states);
     s->answered_ms = clock_ticks();
     s->next_ms = s->answered_ms + CHAIN_TAKE_MS;
     s->has_warned = false;
@@ -108,14 +122,13 @@ static void continue_request(struct hosted *h, struct changes_sender *s)
         if (!send_some(h, s)) fail_request(s);
         return;
     }
-    s->answer_len = mux_read(s->stream, s->states, sizeof s->states);
     if (mux_code(s->stream) == MUX_OK) {
         take_answer(h, s);
         return;
     }
     if (mux_code(s->stream) == MUX_REFUSED && !s->has_warned) {
         hosted_log(h, DSDN_WARN,
-                   "the standby does not take the changes of /data, so a move would lose more: %s",
+                   "the standby does not take the changes of /data, so it cannot take over with them: %s",
                    mux_reason(s->stream));
         s->has_warned = true;
     }
@@ -125,7 +138,8 @@ static void continue_request(struct hosted *h, struct changes_sender *s)
 static void step_sender(struct hosted *h)
 {
     struct changes_sender *s = &h->changes->sender;
-    bool sends = hosted_holds(h) && service_place_of(&h->newest->header, h->peer.node);
+    bool sends =
+        hosted_holds(h) && (service_place_of(&h->newest->header, h->peer.node) || hosted_needs_standby(h));
     if (!sends || !dsdn_equal32(s->node, h->peer.node)) {
         end_request(s);
         *s = (struct changes_sender){.stream = NULL};
@@ -153,9 +167,13 @@ static void end_reception(struct changes_receiver *r, enum mux_code code, const 
 static void answer(const struct hosted *h, struct mux_stream *s)
 {
     const struct chain_of_patches *chain = &h->changes->journal.chain;
-    uint64_t states[CHAIN_MAX + 1];
-    for (uint32_t n = 0; n <= chain->cnt; n++) states[n] = chain_state_at(chain, n);
-    (void)mux_write(s, states, (chain->cnt + 1) * sizeof *states); /* a new stream takes that much */
+    uint8_t bytes[ANSWER_MAX], *at = bytes;
+    for (uint32_t n = 0; n <= chain->cnt; n++) bytes_put_number(&at, chain_state_at(chain, n), 8);
+    if (h->changes->receiver.tells) {
+        bytes_put_number(&at, h->changes->id, 8);
+        bytes_put_number(&at, h->node->host.loop.stopped || h->decision.role == SERVICE_ENDED, 1);
+    }
+    (void)mux_write(s, bytes, (size_t)(at - bytes)); /* a new stream takes that much */
 }
 
 static void note_state(struct hosted_changes *c, const struct patch *patch)
@@ -168,7 +186,15 @@ static void note_state(struct hosted_changes *c, const struct patch *patch)
 /* A claim records how much the journal has, so nothing is added after it. */
 static bool is_receiving(const struct hosted *h)
 {
-    return h->changes && (h->decision.role == SERVICE_STANDBY || h->decision.role == SERVICE_PREPARING);
+    const enum service_role role = h->decision.role;
+    return h->changes && (role == SERVICE_STANDBY || role == SERVICE_PREPARING ||
+                          (role == SERVICE_ENDED && hosted_is_needed(h)));
+}
+
+bool hosted_is_needed(const struct hosted *h)
+{
+    const struct changes_receiver *r = h->changes ? &h->changes->receiver : NULL;
+    return r && r->needed_ms && (r->writer || clock_ticks() - r->needed_ms < NEEDED_MS);
 }
 
 void hosted_copy_accept(struct hosted *h, struct mux_stream *s, const uint8_t caller[32],
@@ -181,7 +207,7 @@ void hosted_copy_accept(struct hosted *h, struct mux_stream *s, const uint8_t ca
         mux_reset(s, MUX_ELSEWHERE, "this node is not the caller's standby");
         return;
     }
-    if (head.len < HEAD_LEN || !patch_head_decode(head.bytes + PATCH_AT, &patch)) {
+    if (head.len < NEEDS_AT || !patch_head_decode(head.bytes + PATCH_AT, &patch)) {
         mux_reset(s, MUX_REFUSED, "the head of the patch is malformed");
         return;
     }
@@ -191,6 +217,8 @@ void hosted_copy_accept(struct hosted *h, struct mux_stream *s, const uint8_t ca
     patch.time_ms = dsdn_capped_sub(clock_time(), patch.time_ms);
     r->pin = dsdn_load64(head.bytes + PIN_AT);
     r->has_pin = true;
+    r->tells = head.len > NEEDS_AT;
+    r->needed_ms = r->tells && head.bytes[NEEDS_AT] ? clock_ticks() : 0;
     bool fits = chain_find(&c->journal.chain, patch.from) >= 0;
     if (fits && patch.from == patch.to) {
         chain_cut(&c->journal.chain, patch.to);

@@ -9,6 +9,8 @@
 #include <sodium.h>
 #include <sys/param.h>
 
+enum { COPY_RETRY_MS = 1000, SPARE_PATCHES = 16 /* of a chain, for saves while it is being merged */ };
+
 static uint32_t disk_mb(const struct version *v)
 {
     return service_disk_mb(v->body->disk_mb, v->body->memory_mb);
@@ -142,6 +144,7 @@ static int restore_some(struct instance *i, struct dsdn_error *error)
     if ((rc = instance_restored(i, reply.bytes, error))) return rc;
     instance_data_close(i);
     if (!i->on_copy) start_schedule(i->service);
+    if (!i->on_copy && !i->service->disk.rescues) instance_gate_open(i);
     if (i->service->disk.rescues)
         i->phase = INSTANCE_STOPPED;
     else
@@ -190,7 +193,8 @@ bool instance_postpone_save(struct instance *i)
 void instance_ask_changes(struct instance *i, bool full)
 {
     open_stream(i, DSDN_GUEST_STREAM_SAVE);
-    record_stream_add(&i->data, full ? DSDN_GUEST_RECORD_FULL : DSDN_GUEST_RECORD_START, NULL, 0);
+    const uint8_t how = i->is_for_output ? DSDN_GUEST_RECORD_WAITING : DSDN_GUEST_RECORD_START;
+    record_stream_add(&i->data, full ? DSDN_GUEST_RECORD_FULL : how, NULL, 0);
     (void)record_stream_flush(&i->data);
 }
 
@@ -206,6 +210,7 @@ static int begin_patch(struct instance *i, struct dsdn_error *error)
     int rc = hosted_note_volatile(h, !i->has_disk, error);
     if (!rc) rc = patch_writer_new(j, &patch, hosted_data_max(h), &i->save, error);
     if (rc) return rc;
+    i->question = h->changes->holding.hold.asked;
     instance_ask_changes(i, full);
     return DSDN_OK;
 }
@@ -214,6 +219,7 @@ static int begin_patch(struct instance *i, struct dsdn_error *error)
 static void end_attempt(struct instance *i)
 {
     struct save_times *times = &i->service->changes->times;
+    if (i->is_for_output) return;
     times->taken_ms = clock_ticks();
     if (i->is_due) times->tried_ms = times->taken_ms;
 }
@@ -222,6 +228,7 @@ static void fail_save(struct instance *i, const struct dsdn_error *why)
 {
     i->service->unsaved = *why;
     i->refused_save = i->last_save;
+    i->copy_ms = clock_ticks() + COPY_RETRY_MS;
     end_attempt(i);
 }
 
@@ -230,11 +237,26 @@ void instance_save_begin(struct instance *i)
     struct hosted *h = i->service;
     const struct save_facts facts = hosted_save_facts(h);
     struct dsdn_error error;
+    i->is_for_output = false;
     i->last_save = i->phase == INSTANCE_STOPPED;
     i->is_forced = is_forced(i);
     i->is_due = i->is_forced || save_is_due(&h->changes->times, &facts);
     i->goes_to_bucket = i->is_forced || (i->is_due && may_save(h, facts.save_s));
     h->save_ms = facts.now_ms + HOSTED_RETRY_MS;
+    if (begin_patch(i, &error)) fail_save(i, &error);
+}
+
+void instance_copy_begin(struct instance *i)
+{
+    struct dsdn_error error;
+    /* A forced save goes on without the guest, unless something else waits for its result. */
+    if (i->awaits_bucket && !i->last_save && !i->awaits_save) instance_data_close(i);
+    if (i->save || i->on_trial || (i->phase != INSTANCE_RUNNING && i->phase != INSTANCE_STOPPING) ||
+        instance_postpone_save(i) || clock_ticks() < i->copy_ms ||
+        i->service->changes->journal.chain.cnt >= CHAIN_MAX - SPARE_PATCHES)
+        return;
+    i->is_for_output = true;
+    i->is_forced = i->is_due = i->goes_to_bucket = i->last_save = false;
     if (begin_patch(i, &error)) fail_save(i, &error);
 }
 
@@ -250,6 +272,7 @@ static int acknowledge(struct instance *i, struct dsdn_error *error)
     if (rc) return rc;
     c->known_state = i->base_id = is_empty ? patch->from : patch->to;
     c->known_ms = patch->time_ms;
+    hosted_hold_taken(h, i->base_id, i->question);
     i->save_id = new_state(); /* until the guest has taken the acknowledgement */
     i->acknowledged = true;
     dsdn_store64(body, i->base_id);

@@ -8,6 +8,8 @@
  * counted, not timed, so that a pause of the node itself is at most one. */
 #include "services/node/service_instance.h"
 
+#include "services/node/service_changes.h"
+
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -165,6 +167,11 @@ void instance_checks_step(struct instance *i)
 {
     struct checks *c = &i->checks;
     if (c->listening_ms != i->listening_ms) begin_checks(i);
+    /* The answer may be among the output that waits for the standby, and so may the news of a port. */
+    if (!i->on_copy && hosted_is_holding(i->service)) {
+        c->due_ms = MAX(c->due_ms, clock_ticks() + INTERVAL_MIN_MS);
+        c->awaited_ms = 0;
+    }
     if (c->stream) follow_check(i);
     bool is_wanted = body_of(i)->health.len || !c->has_passed || c->was_visited || c->failures;
     if (i->listening_ms && instance_is_checked(i) && !c->stream && is_wanted && clock_ticks() >= c->due_ms)

@@ -246,6 +246,7 @@ void instance_free(struct instance *i)
     instance_isolate(i, "the service has stopped on this node");
     instance_data_close(i);
     record_stream_close(&i->program);
+    record_stream_close(&i->gate);
     mux_link_close(i->link);
     image_process_free(i->process);
     instance_disk_close(i);

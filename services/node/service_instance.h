@@ -5,6 +5,7 @@
 
 #include "services/node/image_task.h"
 #include "services/node/service_private.h"
+#include "sinks/service/hold.h"
 #include "sinks/service/records.h"
 
 enum {
@@ -72,12 +73,18 @@ struct instance {
     bool has_exited;
     struct dsdn_guest_exit exit;
 
+    struct record_stream gate;
+    enum hold_guest guest; /* as it has answered there */
+
     struct record_stream data;
     bool sends_data; /* the restore has records left */
     struct service_restore *restore;
     struct patch_merge *patches;
     struct patch_writer *save;
     bool is_forced, is_due, goes_to_bucket; /* that patch */
+    bool is_for_output;                     /* it freezes nothing, and is no part of the schedule */
+    uint64_t question;                      /* the guest's last one before it */
+    uint64_t copy_ms;                       /* no patch for output is taken before then */
     bool acknowledged, awaits_bucket;       /* it is in the journal; the guest knows that */
     bool last_save;                         /* it began after the program had stopped */
     bool refused_save;                      /* such a save has failed */
@@ -142,10 +149,16 @@ int instance_restore_begin(struct instance *i, struct dsdn_error *error);
 /* Returns whether the patch that is due has to wait for the journal. */
 bool instance_postpone_save(struct instance *i);
 void instance_save_begin(struct instance *i);
+/* Takes a patch for output that waits, if it can now. */
+void instance_copy_begin(struct instance *i);
 /* Opens i->data as a SAVE stream. */
 void instance_ask_changes(struct instance *i, bool full);
 void instance_data_step(struct instance *i);
 void instance_data_close(struct instance *i);
+
+/* ---- service_hold.c ---- */
+
+void instance_gate_open(struct instance *i);
 
 /* ---- service_disk.c ---- */
 

@@ -1,5 +1,5 @@
 /* service_peer.c: probes a service's other node, and gives it the newest description. */
-#include "services/node/service_private.h"
+#include "services/node/service_changes.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -35,6 +35,7 @@ static const uint8_t *choose(const struct hosted *h)
     const struct service_header *header =
         h->newest->header.place_cnt ? &h->newest->header : &h->next->description->header;
     if (lease->term && !lease->released && !dsdn_equal32(lease->holder, self)) return lease->holder;
+    if (hosted_needs_standby(h)) return h->changes->sender.node;
     for (uint32_t i = 0; i < header->place_cnt; i++) {
         const uint8_t *node =
             header->places[(i + h->peer.misses / PROBES_A_TIMEOUT) % header->place_cnt].node;
@@ -58,6 +59,7 @@ static void on_probed(void *self, const struct mux_response *response)
         peer->disk_term = response->len < SERVICE_PROBE_LEN + sizeof peer->disk_term
                               ? 0
                               : dsdn_load64(response->bytes + SERVICE_PROBE_LEN);
+    if (answered) peer->is_old = response->len <= SERVICE_PROBE_LEN + sizeof peer->disk_term;
     if (!answered) peer->next_ms = peer->sent_ms + timeout_ms(h) / PROBES_A_TIMEOUT;
     if (!answered && !peer->outdated) hang_up(peer);
     free(response->bytes);

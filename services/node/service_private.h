@@ -8,7 +8,7 @@
  *                      seen      the last generation under which the bucket existed
  *                      log       and log.old: the service's log, encrypted
  *                      disk/     /data itself, and copy/ that of a rehearsal
- *                      changes/  the journal of /data, and in `term` the last term in which it ran here
+ *                      changes/  the journal of /data, its `id`, and in `term` the last term in which it ran here
  *                      space/    the spool and the cache of the bucket */
 #ifndef DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
 #define DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
@@ -84,6 +84,7 @@ struct hosted_peer {
     uint64_t disk_term; /* of the /data that it has; 0: none */
     uint32_t misses; /* probes that found no standby */
     bool outdated;   /* it lacks our newest description */
+    bool is_old;     /* its release does not know sinks/service/hold.h */
 };
 
 /* The part of the log that is on the disk. */
@@ -158,6 +159,7 @@ struct hosted {
     uint64_t save_ms;          /* when the next patch is due; 0: at once, and it is saved even with few tokens */
     uint64_t checked_ms;       /* time of day at which the last good one began */
     uint64_t alarm_ms;         /* when a failure was last logged; 0: there is none */
+    const char *told_unsafe;   /* what the log has last said of that */
 
     struct service_output output;
     struct hosted_kept_log kept_log;
@@ -170,7 +172,7 @@ struct hosting {
     LIST_HEAD(, pending) requests;
     struct workers *removals; /* of disks */
     uint32_t caller_cnt;
-    bool woken;
+    _Atomic bool woken;
     uint64_t stepped_ms, admit_ms, stopping_ms;
 };
 
@@ -181,7 +183,7 @@ static inline bool hosted_holds(const struct hosted *h)
 
 /* ---- service.c ---- */
 
-/* There is work at hand for the next turn of the loop. */
+/* There is work at hand for the next turn of the loop.  Any thread may say so. */
 void hosting_wake(struct node_service *p);
 struct hosted *hosting_find(const struct hosting *all, const uint8_t id[32]);
 /* `pass` may be NULL.  AGAIN: the node has not seen the contract yet. */
@@ -262,6 +264,11 @@ void hosted_save_changes(struct hosted *h);
 bool hosted_is_saving(const struct hosted *h);
 /* The most that the files in /data may add up to. */
 uint64_t hosted_data_max(const struct hosted *h);
+/* The holder's output waits for this standby, which therefore goes on taking patches. */
+bool hosted_needs_standby(const struct hosted *h);
+bool hosted_is_needed(const struct hosted *h);
+/* The owner has sent SERVICE_TAKE_OVER. */
+void hosted_consent(struct hosted *h);
 /* Takes a stream of SERVICE_CHANGES. */
 void hosted_copy_accept(struct hosted *h, struct mux_stream *s, const uint8_t caller[32], struct dsdn_view head);
 
@@ -307,5 +314,6 @@ void hosted_log(struct hosted *h, enum dsdn_level level, const char *format, ...
 struct service_probe hosted_probe(const struct hosted *h);
 void hosted_status(const struct hosted *h, struct service_status *status);
 void hosted_watch_saves(struct hosted *h);
+void hosted_tell_outdated(struct hosted *h);
 
 #endif

@@ -70,9 +70,22 @@ static void watch_size(struct hosted *h, const struct instance *i)
                    bytes >> 20, room_mb, i->has_disk ? "disk" : "memory");
 }
 
+/* NULL: no move can lose a write that was synced and confirmed. */
+static const char *unsafe(const struct hosted *h)
+{
+    if (!service_place_of(&h->newest->header, h->peer.node)) return NULL;
+    if (h->peer.is_old && hosted_holds(h))
+        return "its standby runs release 0.5.0 or an earlier one, which takes over even if it is behind";
+    if (!h->instance || h->instance->guest != HOLD_GUEST_BLIND) return NULL;
+    return h->instance->has_disk ? "the virtual machine of its active node is too old to wait for the standby"
+                                 : "its active node has no disk for /data, and so does not see syncs";
+}
+
 void hosted_watch_saves(struct hosted *h)
 {
-    const char *why = save_failure(h);
+    const char *why = save_failure(h), *risk = unsafe(h);
+    if (risk && risk != h->told_unsafe) hosted_log(h, DSDN_WARN, "a move of the service can lose synced writes, because %s", risk);
+    if (risk) h->told_unsafe = risk;
     if (h->instance && h->instance->phase != INSTANCE_RESTORING) watch_size(h, h->instance);
     if (!*why) {
         if (h->instance && h->instance->save) return;
@@ -94,12 +107,21 @@ struct service_probe hosted_probe(const struct hosted *h)
                                   .faulty = h->decision.faulty};
 }
 
+#define OUTDATED                                                                                             \
+    "this node lacks the newest writes, so it waits for the node that has them; `dsdn service take-over` gives them up"
+
+void hosted_tell_outdated(struct hosted *h)
+{
+    hosted_log(h, DSDN_WARN, OUTDATED);
+}
+
 static const char *waiting_for(const struct hosted *h)
 {
     const struct dsdn_error *const obstacles[] = {&h->unplaced, &h->broken, &hosted_target(h)->lacks,
                                                   &h->data.unread, &h->data.unwritten};
     const struct instance *i = h->instance;
     if (h->decision.role == SERVICE_ENDED) return h->newest->has_body ? h->unplaced.message : "";
+    if (h->decision.awaits_owner) return OUTDATED;
     if (hosted_is_rescuing(h)) return "saving the /data that this node had before the service moved";
     if (h->node->host.phase == HOST_STALLED || !h->node->host.has_state)
         return "the node cannot read the newest state of the log";
@@ -108,6 +130,8 @@ static const char *waiting_for(const struct hosted *h)
     if (h->decision.action == FAILOVER_FENCE) return "waiting until the last active node has certainly stopped";
     if (h->decision.role == SERVICE_CLAIMING)
         return is_late(h) ? h->data.late.message : "waiting for the log";
+    if (hosted_is_outdated(h)) return "catching up with the writes that the active node has confirmed";
+    if (hosted_is_holding(h)) return "output waits until the standby has the synced writes, or the log says that it lacks them";
     if (h->rehearsal) return "trying the new version on a copy of /data, while the old one serves";
     if (!i || instance_admits(i)) return "";
     if (i->phase == INSTANCE_RESTORING) return "restoring /data";
@@ -122,7 +146,8 @@ static struct service_loss last_loss(const struct hosted *h)
 {
     const struct service_lease lease = hosted_lease_change(h).lease;
     bool is_open = lease.loss.term == lease.term && h->decision.role == SERVICE_CLAIMING;
-    return lease.loss.returned || is_open ? lease.earlier : lease.loss;
+    if (!lease.loss.returned && !is_open && !lease.loss.is_whole) return lease.loss;
+    return lease.earlier.is_whole ? (struct service_loss){.term = 0} : lease.earlier;
 }
 
 /* A generation counts as running only once a standby would find it in the bucket, and the owner the
@@ -148,7 +173,13 @@ void hosted_status(const struct hosted *h, struct service_status *s)
                                      (i && !i->on_trial && (!h->save_ms || (i->save && i->goes_to_bucket)))),
         .copied_ms = h->changes ? h->changes->sender.copied_ms : 0,
         .loss = last_loss(h),
-        .has_standby = h->decision.has_standby};
+        .has_standby = h->decision.has_standby,
+        .synced = lease->synced.place,
+        .is_outdated = hosted_is_outdated(h),
+        .awaits_owner = h->decision.awaits_owner,
+        .changes_ms = h->changes ? hosted_known_time(h) : 0};
+    const char *risk = unsafe(h);
+    (void)snprintf(s->unsafe, sizeof s->unsafe, "%s", risk ? risk : "");
     (void)snprintf(s->waiting, sizeof s->waiting, "%s", waiting_for(h));
     (void)snprintf(s->failure, sizeof s->failure, "%s", h->failure);
     (void)snprintf(s->save_failure, sizeof s->save_failure, "%s", save_failure(h));
@@ -179,6 +210,7 @@ void hosting_write_status(const struct node_service *p, struct dsdn_text *t)
         dsdn_text_member_u64(t, "term", h->data.lease.published.term);
         dsdn_text_member_u64(t, "saved_ms", saved_ms(h));
         dsdn_text_member_u64(t, "copied_ms", h->changes ? h->changes->sender.copied_ms : 0);
+        dsdn_text_member_string(t, "synced", synced_place_name(h->data.lease.published.synced.place));
         dsdn_text_member_string(t, "waiting", waiting_for(h));
         dsdn_text_member_string(t, "save_failure", save_failure(h));
         dsdn_text_close(t, '}');
@@ -194,16 +226,18 @@ static void put_gauge(struct dsdn_text *t, const char *name, const char *help, u
 void hosting_write_metrics(const void *self, struct dsdn_text *t)
 {
     const struct node_service *p = self;
-    unsigned hosted = 0, serving = 0, unsaved = 0, broken = 0;
+    unsigned hosted = 0, serving = 0, unsaved = 0, broken = 0, outdated = 0;
     for (const struct hosted *h = p->hosting ? TAILQ_FIRST(&p->hosting->services) : NULL; h;
          h = TAILQ_NEXT(h, link)) {
         hosted += h->decision.role != SERVICE_ENDED;
         serving += h->decision.role == SERVICE_SERVING;
         unsaved += *save_failure(h) != 0;
         broken += h->broken.code || h->decision.faulty;
+        outdated += h->decision.awaits_owner;
     }
     put_gauge(t, "dsdn_services_hosted", "services for which this node is active or the standby", hosted);
     put_gauge(t, "dsdn_services_serving", "services that take requests on this node", serving);
     put_gauge(t, "dsdn_services_unsaved", "services whose /data is not being saved", unsaved);
     put_gauge(t, "dsdn_services_broken", "services that this node has been unable to start", broken);
+    put_gauge(t, "dsdn_services_outdated", "services that are down, and whose newest writes this node lacks", outdated);
 }

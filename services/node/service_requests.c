@@ -48,7 +48,8 @@ static void respond(struct mux_stream *s, const void *bytes, size_t len)
 
 static void respond_probe(const struct hosted *h, struct mux_stream *s)
 {
-    uint8_t bytes[SERVICE_PROBE_LEN + sizeof(uint64_t)];
+    enum { HOLDS_AT = SERVICE_PROBE_LEN + sizeof(uint64_t) };
+    uint8_t bytes[HOLDS_AT + 1] = {[HOLDS_AT] = 1};
     const struct service_probe probe = hosted_probe(h);
     service_probe_encode(&probe, bytes);
     dsdn_store64(bytes + SERVICE_PROBE_LEN, hosted_disk_term(h));
@@ -224,6 +225,10 @@ static void serve(struct caller *c, struct hosted *h, struct mux_stream *s, uint
     switch (kind) {
     case SERVICE_PROBE: respond_probe(h, s); break;
     case SERVICE_STATUS: respond_status(h, s); break;
+    case SERVICE_TAKE_OVER:
+        hosted_consent(h);
+        respond_status(h, s);
+        break;
     case SERVICE_DESCRIBE: describe(h, s, flag); break;
     case SERVICE_LOGS:
         defer(c, s, SERVICE_LOGS, (struct dsdn_view){h->id, 32}, flag ? UINT64_MAX : h->output.end);
@@ -238,7 +243,7 @@ static void on_stream(void *self, struct mux_stream *s, uint8_t kind, const uint
     struct hosted *h = head_len >= 32 ? hosting_find(c->all, head) : NULL;
     TAILQ_REMOVE(&c->all->callers, c, link);
     TAILQ_INSERT_TAIL(&c->all->callers, c, link);
-    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_CALLS)
+    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_TAKE_OVER)
         mux_reset(s, MUX_REFUSED, "this node does not know the request");
     else if (kind == SERVICE_START || kind == SERVICE_STOP)
         defer(c, s, (enum service_request)kind, (struct dsdn_view){head, head_len}, 0);

@@ -87,6 +87,8 @@ static void gather_lease(const struct hosted *h, struct failover_facts *x)
     x->rolled_back = x->claiming && spooled->term <= h->held_term;
     x->releasing = pending && spooled->released;
     x->current = is_current(h);
+    x->outdated = hosted_is_outdated(h) && !hosted_has_consent(h);
+    x->is_sole = spooled->synced.place == SYNCED_ON_HOLDER && hosted_disk_is_ahead(h);
     if (x->holder != FAILOVER_SELF || published->released) return;
     x->forgot = published->has_journal && h->changes && !h->changes->has_claimed;
     x->forced = published->loss.term == published->term && (!h->changes || h->changes->ran_term != published->term);
@@ -118,15 +120,14 @@ static struct failover_facts gather(struct hosted *h)
 
 /* ---- writes to the lease ---- */
 
-/* A holder that could not reach this node may have served until now.  A node that was deposed may have gone on
- * taking patches, which say nothing of what its successor did meanwhile. */
+/* A holder that could not reach this node may have served until now. */
 static struct service_loss loss_of_claim(const struct hosted *h, const struct service_lease *lease)
 {
     bool was_heard = h->peer.answered_ms && !lease->alone && dsdn_equal32(h->peer.node, lease->holder);
     uint64_t silent_ms = was_heard ? dsdn_capped_sub(clock_ticks(), h->peer.answered_ms + PROBE_MS) : 0;
-    struct service_loss loss = {.term = lease->term + 1, .from_ms = hosted_changes_time(h)};
-    if (!h->changes->is_copy && lease->loss.term == h->changes->ran_term + 1)
-        loss.from_ms = MIN(loss.from_ms, MAX(lease->loss.from_ms, lease->saved_ms));
+    struct service_loss loss = {.term = lease->term + 1,
+                                .from_ms = hosted_known_time(h),
+                                .is_whole = lease->synced.place != SYNCED_UNKNOWN && !hosted_is_outdated(h)};
     loss.until_ms = MAX(loss.from_ms, clock_time() - silent_ms);
     memcpy(loss.node, lease->holder, 32);
     return loss;
@@ -143,6 +144,8 @@ static int claim(struct hosted *h, struct dsdn_error *error)
         change.lease.loss = loss_of_claim(h, &h->data.lease.spooled);
     else if (service_lease_returns(&change.lease))
         change.lease.loss.returned = hosted_disk_term(h) && hosted_disk_term(h) + 1 == change.lease.term;
+    if (!change.lease.term) change.lease.synced.place = SYNCED_NOTHING;
+    change.lease.synced = hold_after_claim(change.lease.synced);
     change.lease.term++;
     change.lease.released = false;
     memcpy(change.lease.holder, h->node->key.public_key, 32);
@@ -163,6 +166,7 @@ static int update(struct hosted *h, bool releases, struct dsdn_error *error)
                       (lease->asked || change.lease.alone != lease->spooled.alone);
     if (lease->spooled.released || !(releases || has_news || shows_life)) return DSDN_OK;
     change.lease.released = releases;
+    if (releases) change.lease.synced = hold_after_release(change.lease.synced, !hosted_disk_is_ahead(h));
     if (releases && !h->newest->header.place_cnt)
         change.lease.running = 0; /* a later deployment must not fall back to it */
     return hosted_lease_write(h, &change, error);
@@ -278,17 +282,19 @@ void hosted_rest(struct hosted *h)
 
 void hosted_step(struct hosted *h)
 {
-    enum service_role before = h->decision.role;
+    const struct failover_decision before = h->decision;
     hosted_space_step(h);
     h->unplaced.code = hosting_check_slot(h->node->hosting, h->next->description, &h->unplaced);
     hosted_changes_follow(h, is_current(h));
     hosted_peer_step(h);
     const struct failover_facts facts = gather(h);
     h->decision = failover_step(&h->failover, &facts);
-    if (h->decision.role != before) announce(h, before);
+    if (h->decision.role != before.role) announce(h, before.role);
+    if (h->decision.awaits_owner && !before.awaits_owner) hosted_tell_outdated(h);
     act(h, &facts);
     hosted_disk_step(h);
     hosted_changes_step(h);
+    hosted_hold_step(h, facts.current);
     hosted_watch_saves(h);
     if (h->decision.role != SERVICE_ENDED || hosted_disk_term(h)) {
         hosted_fetch_versions(h);

@@ -32,6 +32,12 @@ static void on_readable(void *self, bool readable)
     hosting_wake(self);
 }
 
+/* Output may wait for a patch that has now been synced, so the next tick would be too late. */
+static void on_job_done(void *self)
+{
+    hosting_wake(self);
+}
+
 static void load_seen(struct hosted *h)
 {
     char path[HOSTED_PATH_CAP];
@@ -79,7 +85,7 @@ static int open_space(struct hosted *h, struct dsdn_error *error)
     load_seen(h);
     int rc = dsdn_private_dir_make(d->dir, error);
     if (!rc) rc = open_remote(h, error);
-    if (!rc) rc = workers_new(THREADS, loop_wake, &host->loop, &d->jobs, error);
+    if (!rc) rc = workers_new(THREADS, on_job_done, h->node, &d->jobs, error);
     if (rc) return rc;
     struct space_options options = {.io = &dsdn_io_system,
                                     .remote = remote_calls(d->remote),

@@ -64,7 +64,7 @@ static void request_take(struct node_service *p, struct dsdn_carry_in *in)
     r->job.declines = node_declines(p);
     if (r->job.declines) p->declined_ms = clock_ticks();
     if (r->room && waits) {
-        reads_take(p, r);
+        (r->job.ask.kind == DSDN_ASK_TAIL ? node_tails_take : reads_take)(p, r);
         return;
     }
     if (r->room) request_run(&r->item); /* without room there is no answer */
@@ -248,6 +248,7 @@ int node_transfer_step(void *self, struct dsdn_error *error)
         p->taken = NULL;
         dsdn_carry_release(p->carrier, &in);
     }
+    node_tails_step(p);
     reads_step(p);
     struct dsdn_node_view view = node_view(p);
     while (p->host.has_state && dsdn_node_next(p->node, &view, &out)) switch (out.what) {
@@ -297,6 +298,7 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
     int rc = compute_open(p, error);
     if (rc) return rc;
     struct dsdn_serve_options serve = {.genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[0]};
+    if (node_tails_open(p)) serve.features |= DSDN_FEATURE_TAILS;
     if (dsdn_midstates_are_faster()) serve.features |= DSDN_FEATURE_MIDSTATES;
     struct dsdn_client_options client = {
         .genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[1]};
@@ -315,6 +317,7 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
 
 void node_transfer_close(struct node_service *p)
 {
+    node_tails_close(p);
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
     compute_close(p); /* it stops its transfers, so it needs the client */

@@ -16,10 +16,10 @@
 
 /* When a write is answered. */
 enum s3_ack {
-    S3_ACK_AUTO,  /* at BUCKET_SPOOL, or with a mirror at BUCKET_MIRROR; a conditional write at BUCKET_LOG */
-    S3_ACK_SPOOL, /* always at BUCKET_SPOOL */
-    S3_ACK_LOG,   /* at BUCKET_LOG, except for the parts of an upload */
-    S3_ACK_MIRROR, /* likewise at BUCKET_MIRROR */
+    S3_ACK_AUTO,   /* at BUCKET_NODES; a conditional write at BUCKET_LOG */
+    S3_ACK_SPOOL,  /* always at BUCKET_SPOOL */
+    S3_ACK_LOG,    /* at BUCKET_LOG, except for the parts of an upload */
+    S3_ACK_NODES,  /* likewise at BUCKET_NODES */
     S3_ACK_SEALED, /* likewise at BUCKET_SEALED */
 };
 
@@ -29,14 +29,13 @@ struct s3_api_options {
     struct bucket *only;  /* not NULL: the one bucket that is served, in whichever state this handle shows */
     struct workers *jobs; /* NULL: large bodies are processed on the loop too */
     enum s3_ack ack;
-    bool mirrored;                   /* the space has a mirror */
     const char *domains;             /* NULL, or a comma-separated list: BUCKET.DOMAIN names a bucket */
     bool https;                      /* clients use TLS, to this server or to a proxy */
     const char *tolerated;           /* NULL, or comma-separated headers and elements that are ignored instead of refused */
     const char *owner;               /* the ID of the owner in ACLs and listings: the space's public key in hex */
     struct bucket_settings defaults; /* enc, copies, keep_ms and features of new buckets */
     uint64_t wait_ms;                /* how long a request waits without progress before 503 SlowDown; 0: 50 s */
-    uint64_t wait_log_ms;            /* ... and how long for a level above BUCKET_SPOOL; 0: five minutes */
+    uint64_t wait_log_ms;            /* ... and how long for a write to be durable above BUCKET_SPOOL; 0: five minutes */
     uint64_t public_bytes;           /* that requests without a signature may read in a day; 0: they are refused */
 
     void *self;

@@ -1,6 +1,8 @@
 /* buckets.c: creates, lists and deletes buckets, and answers for the configurations that cannot change. */
 #include "services/s3/call.h"
 
+#include "sinks/buckets/tails.h"
+
 #include "sinks/buckets/lifecycle.h"
 
 #include <stdio.h>
@@ -147,7 +149,9 @@ static int confirm_existing(struct task *t)
         else
             call_ignore(c, !strcmp(s->name, "location") ? "LocationConstraint" : "x-amz-object-ownership");
     }
-    return rc ? rc : task_settle(t, c->bucket, space_serial(t->tasks->options.space), TASK_UNCHANGED, answer_created);
+    if (rc) return rc;
+    if (bucket_head_names_other_writer(c->bucket)) return task_then(t, answer_created); /* the log has it */
+    return task_settle(t, c->bucket, space_serial(t->tasks->options.space), TASK_UNCHANGED, answer_created);
 }
 
 /* Clients create their bucket before they upload, so that succeeds for every key that may write to it, as in S3's us-east-1. */

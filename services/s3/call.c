@@ -240,7 +240,7 @@ int call_number(struct call *c, const char *name, const char *text, uint64_t *nu
 
 void call_header(struct call *c, const char *name, const char *value)
 {
-    dsdn_answer_header(c->task.request, name, value);
+    if (!c->task.status) dsdn_answer_header(c->task.request, name, value);
 }
 
 void call_header_number(struct call *c, const char *name, uint64_t value)
@@ -277,6 +277,7 @@ int call_send_xml(struct call *c, const char *root)
     s3_xml_close(&c->out, root);
     if (c->out.failed) return call_no_memory(c);
     if (call_charge_anonymous(c, c->out.len)) return TASK_REFUSED;
+    if (c->task.status) return task_end_early(&c->task, c->out.bytes + strlen(S3_XML_DECLARATION), c->out.len - strlen(S3_XML_DECLARATION));
     c->task.status = 200;
     dsdn_answer_text(c->task.request, 200, S3_XML_TYPE, &c->out);
     return DSDN_OK;

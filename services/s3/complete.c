@@ -194,6 +194,15 @@ static int answer(struct task *t)
     return call_send_xml(c, "CompleteMultipartUploadResult");
 }
 
+static void answer_early(struct task *t)
+{
+    struct call *c = call_of(t);
+    call_give_encryption(c, c->upload ? c->upload : c->entry);
+    if (c->upload)
+        call_give_new_version(c);
+    task_answer_early(t, S3_XML_TYPE, S3_XML_DECLARATION);
+}
+
 /* With SSE-C, only the customer's key shows the checksums of the parts. */
 static bool needs_checksums(const struct call *c)
 {
@@ -250,6 +259,7 @@ int op_complete_upload(struct task *t)
 {
     struct call *c = call_of(t);
     struct parts p = {0};
+    t->keeps_alive = answer_early;
     int rc = call_continue_upload(c);
     if (rc == TASK_REFUSED && c->failure.code == S3_NO_SUCH_UPLOAD) return task_then(t, repeat);
     if (!rc) rc = call_parse(c, "CompleteMultipartUpload");

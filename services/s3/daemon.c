@@ -2,6 +2,7 @@
 #include "log/cpu.h"
 #include "services/s3/daemon_private.h"
 
+#include "log/array.h"
 #include "log/text/env_file.h"
 #include "log/text/node_url.h"
 #include "log/text/plural.h"
@@ -10,6 +11,7 @@
 #include "services/host/control/space_requests.h"
 #include "services/host/light_host.h"
 #include "sinks/buckets/seal.h"
+#include "sinks/buckets/tails.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +24,7 @@ enum {
     FUNDS_MS = 1000,
     OUTAGE_MS = 500,           /* without the DA layer at the start, after which the state on disk is used */
     GIVE_UP_MS = 15000,        /* without it at the end, after which the gateway stops waiting for a commit */
-    TAKE_OVER_HOLD_MS = 30000, /* for which requests wait for a takeover */
+    TAKE_OVER_HOLD_MS = 30000, /* for which requests wait to learn whether there is anything to take over */
     REQUESTS_GRACE_MS = 5000,  /* for requests under way when the gateway stops */
 };
 #define CURRENT_MARK "caught-up"
@@ -38,7 +40,8 @@ static bool is_stalled_for(const struct s3_daemon *d, uint64_t ms)
  * empty, and a client that mirrors them would delete its files. */
 bool s3_daemon_serves(const struct s3_daemon *d)
 {
-    if (d->taking_over && clock_ticks() - d->opened_ms < TAKE_OVER_HOLD_MS) return false;
+    /* Until the log names us, the former writer may confirm writes that we would not show. */
+    if (d->taking_over && (d->has_found_foreign || clock_ticks() - d->opened_ms < TAKE_OVER_HOLD_MS)) return false;
     return d->host.has_state || d->uses_disk_state;
 }
 
@@ -63,44 +66,42 @@ static void mark_current(struct s3_daemon *d)
 }
 
 struct foreign {
-    const struct bucket_writer *us;
-    struct bucket_settings settings; /* of the first bucket with another writer; name "": none */
+    struct bucket **buckets; /* whose heads name another writer */
+    size_t cnt, cap;
+    bool no_memory;
 };
 
 static void find_foreign(void *self, struct bucket *bucket)
 {
-    static const struct bucket_writer nobody;
     struct foreign *f = self;
-    const struct bucket_settings *s = bucket_settings(bucket);
-    if (!*f->settings.name && memcmp(s->writer.id, f->us->id, sizeof nobody.id) != 0 && memcmp(s->writer.id, nobody.id, sizeof nobody.id) != 0)
-        f->settings = *s;
+    if (bucket_head_names_other_writer(bucket)) f->no_memory |= !ARRAY_ADD(f->buckets, f->cnt, f->cap, bucket);
 }
 
-/* One bucket at each tick. */
+/* A takeover that loses in the log, because the former writer has moved to other nodes, is made again. */
+static int take_over_bucket(struct s3_daemon *d, struct bucket *bucket, struct dsdn_error *error)
+{
+    const struct bucket_settings before = *bucket_settings(bucket), after = {.writer = d->writer};
+    uint64_t serial = space_serial(d->space);
+    if (memcmp(before.writer.id, d->writer.id, sizeof d->writer.id) != 0) {
+        int rc = bucket_configure(bucket, BUCKET_SET_WRITER, &after, &serial, error);
+        if (rc) return rc;
+        dsdn_line(&d->host.lines, DSDN_INFO, "s3", "taking over the bucket %s from %s", before.name, before.writer.name);
+    }
+    (void)space_reached(d->space, bucket, serial, BUCKET_LOG, NULL);
+    return DSDN_OK;
+}
+
+/* It has ended when no head names another writer. */
 static int take_over(struct s3_daemon *d, struct dsdn_error *error)
 {
-    struct foreign f = {.us = &d->writer};
-    struct bucket *bucket = NULL;
+    struct foreign f = {};
     int rc = space_list(d->space, find_foreign, &f, error);
-    if (rc && (rc != DSDN_E_INCOMPLETE || !*f.settings.name)) return rc;
-    d->taking_over = *f.settings.name;
-    if (!d->taking_over) return DSDN_OK;
-    const struct bucket_writer former = f.settings.writer;
-    uint64_t serial = 0;
-    f.settings.writer = d->writer;
-    if ((rc = space_find(d->space, f.settings.name, &bucket, error))) return rc;
-    rc = bucket_configure(bucket, BUCKET_SET_WRITER, &f.settings, &serial, error);
-    if (!rc) (void)space_reached(d->space, bucket, serial, BUCKET_LOG, NULL); /* commit at once: the former writer stops when it reads this */
-    struct mirror_status mirror;
-    mirror_status(d->space, &mirror);
-    if (!rc && mirror.replayed)
-        dsdn_line(&d->host.lines, DSDN_INFO, "s3", "taking over the bucket %s from %s", f.settings.name, former.name);
-    else if (!rc)
-        dsdn_line(&d->host.lines, DSDN_WARN, "s3",
-                  "taking over the bucket %s from %s; writes that only its spool has are missing until it "
-                  "runs again",
-                  f.settings.name, former.name);
-    bucket_release(bucket);
+    if (f.no_memory) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of buckets");
+    if (rc == DSDN_E_INCOMPLETE && f.cnt) rc = DSDN_OK;
+    if (!rc) d->taking_over = d->has_found_foreign = f.cnt != 0;
+    for (size_t i = 0; !rc && i < f.cnt; i++)
+        if ((rc = take_over_bucket(d, f.buckets[i], error)) == DSDN_E_AGAIN) rc = DSDN_OK;
+    free((void *)f.buckets);
     return rc;
 }
 
@@ -161,6 +162,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     (void)s3_daemon_keys(d);
     watch_upkeep(d);
     watch_locks(d);
+    s3_durability_watch(d);
     s3_sts_tick(d);
     return DSDN_OK;
 }
@@ -271,6 +273,8 @@ static int open_space(struct s3_daemon *d, struct dsdn_error *error)
                                         .seals = true,
                                         .writer = d->writer,
                                         .claims = true,
+                                        .exclusive = o->ack != S3_ACK_SPOOL,
+                                        .accepts_loss = o->accept_loss,
                                         .public_network = d->host.follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
                                         .spool_max = o->spool_mib << 20,
                                         .cache_max = o->cache_mib << 20,
@@ -324,13 +328,13 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = s3_directory_load_space_key(o->host.data, &d->key, error);
     if (rc) return rc;
     dsdn_hex_encode(d->key.public_key, 32, d->owner);
-    rc = s3_durability_begin(d, error);
-    if (!rc) rc = open_log(d, error);
+    s3_durability_begin(d);
+    rc = open_log(d, error);
     if (!rc) rc = open_space(d, error);
     if (!rc) rc = s3_sts_open(d, error);
     if (!rc) rc = s3_daemon_listen(d, error);
     if (rc) return rc;
-    s3_durability_report(d);
+    s3_durability_watch(d);
     d->taking_over = o->take_over;
     d->opened_ms = d->answered_ms = clock_ticks();
     announce(d);

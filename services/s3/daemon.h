@@ -13,7 +13,7 @@ struct s3_daemon_options {
     const char *tolerated; /* likewise */
     const char *registry;  /* HOST:PORT of the OCI registry; NULL: there is none */
     const char *registry_bucket; /* NULL: "registry" */
-    const char *mirror;          /* directory of a second spool; NULL: there is none */
+    const char *mirror;          /* directory that an earlier release has written, to recover; NULL: none */
     enum s3_ack ack;
     struct bucket_settings defaults; /* enc, keep_ms and features of new buckets */
     uint32_t copies;                 /* of new buckets */
@@ -22,7 +22,7 @@ struct s3_daemon_options {
     uint64_t flush_timeout_s; /* how long it keeps publishing after a signal */
     uint64_t lifecycle_day_ms; /* a shorter day for lifecycle rules, on a development network; 0: none */
     uint64_t lock_max_ms;      /* 0: a year */
-    bool proxy, take_over;
+    bool proxy, take_over, accept_loss;
     const char *oidc;       /* the issuer's URL; NULL: no AssumeRoleWithWebIdentity */
     const char *oidc_roles; /* file; NULL: DATA/roles.json */
 };

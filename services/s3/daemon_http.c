@@ -231,7 +231,6 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
     struct s3_api_options api = {.space = d->space,
                                  .jobs = d->host.jobs,
                                  .ack = o->ack,
-                                 .mirrored = o->mirror != NULL,
                                  .domains = o->domains,
                                  .https = o->host.tls_cert || o->proxy,
                                  .owner = d->owner,

@@ -30,6 +30,9 @@ struct s3_daemon {
     struct expiry_trial expiry;
     char space_dir[CONFIG_PATH_CAP];
     struct mirror_options mirror;
+    bool told_replay, mirror_ended;
+    uint64_t told_recovered;
+    struct dsdn_trouble stalled;
     bool checked_defaults;
     struct s3_api *api;
     struct dsdn_route routes[2];
@@ -42,6 +45,7 @@ struct s3_daemon {
     bool uses_disk_state;    /* there was an outage, so requests do not wait for the host to catch up */
     uint64_t answered_ms;    /* when the host was last not stalled */
     bool taking_over;        /* --take-over is not done yet */
+    bool has_found_foreign;  /* ... and a head names another writer */
     uint64_t stopping_ms;    /* when the signal came; 0: none has */
     struct dsdn_error left;  /* what only the spool had at the end; code 0: nothing */
     uint64_t failed_ms, failed_cnt; /* when a failed request was last logged, and how many were not since */
@@ -61,10 +65,10 @@ uint64_t s3_daemon_sequence(const struct s3_daemon *d);
 
 /* ---- daemon_durability.c ---- */
 
-/* Checks --ack and --mirror, logs what a 200 means, and fills in d->mirror. */
-int s3_durability_begin(struct s3_daemon *d, struct dsdn_error *error);
-/* Logs what the space has found in the mirror. */
-void s3_durability_report(struct s3_daemon *d);
+/* Logs what a 200 means, and fills in d->mirror. */
+void s3_durability_begin(struct s3_daemon *d);
+/* Logs what has been recovered, and when writes begin or cease to wait for the log. */
+void s3_durability_watch(struct s3_daemon *d);
 
 /* ---- daemon_http.c ---- */
 

@@ -4,6 +4,7 @@
 #include "net/envelope.h"
 #include "sinks/buckets/fill.h"
 #include "sinks/buckets/seal.h"
+#include "sinks/buckets/tails.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -22,11 +23,14 @@ void s3_daemon_health(void *self, struct health *health, bool reading)
         health_because(health, "FUNDS", "run `dsdn bucket fund TOKENS` with the key that owns the space", "%s", s.trouble.message);
     else if (s.trouble.code)
         health_because(health, "SPOOL", "keep the data directory: it has writes that the network lacks", "%s", s.trouble.message);
-    struct mirror_status mirror;
-    mirror_status(d->space, &mirror);
-    if (mirror.trouble.code && !health->code)
-        health_because(health, "MIRROR", "repair it; until then writes wait for the log, which is slower and costs more fees", "%s",
-                       mirror.trouble.message);
+    struct tails_status tails;
+    tails_status(d->space, &tails);
+    if (tails.recovery.code)
+        health_because(health, "TAKEOVER", "bring the nodes back, or start with --take-over --accept-loss", "%s", tails.recovery.message);
+    else if (d->taking_over && !health->code)
+        health_because(health, "TAKEOVER", "wait for the commit", "%s", "the log does not name this gateway as the writer yet");
+    else if (tails.fenced)
+        health_because(health, "TAKEOVER", "send the clients to the new gateway", "%s", tails.trouble.message);
     struct seal_status locks;
     seal_status(d->space, &locks);
     if (locks.trouble.code == DSDN_E_INCOMPLETE)
@@ -42,20 +46,6 @@ static uint64_t days_until(uint64_t time_ms)
     return days < DAYS_MAX ? days : DAYS_MAX;
 }
 
-static uint32_t mirror_figures(const struct s3_daemon *d, struct figure *out)
-{
-    struct mirror_status m;
-    if (!d->options->mirror) return 0;
-    mirror_status(d->space, &m);
-    const struct figure all[] = {
-        {"s3", "mirror_failing", "1 while the mirror of the spool cannot be written, so that writes wait for the log", false,
-         m.trouble.code != DSDN_OK},
-        {"s3", "mirror_lag_seconds", "time for which the mirror has been catching up with the spool", false, m.lag_ms / 1000},
-        {"s3", "mirror_bytes", "bytes in the mirror", false, m.bytes}};
-    memcpy(out, all, sizeof all);
-    return sizeof all / sizeof *all;
-}
-
 uint32_t s3_daemon_figures(const void *self, struct figure *out)
 {
     const struct s3_daemon *d = self;
@@ -67,15 +57,20 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
     const struct remote_dates dates = remote_dates(d->remote);
     struct seal_status locks;
     struct lock_census census;
+    struct tails_status tails;
+    tails_status(d->space, &tails);
     seal_status(d->space, &locks);
     lock_census_of_space(d->space, &census);
     const struct figure all[] = {
         {"s3", "serving", "1 if requests are answered, which they also are while the log cannot be read",
          false, s3_daemon_serves(d)},
-        {"s3", "unpublished_changes", "changes that only the spool has", false, s.unpublished_cnt},
+        {"s3", "unpublished_changes", "changes that the log lacks", false, s.unpublished_cnt},
         {"s3", "unpublished_bytes", "bytes that nodes do not store yet", false, s.packs.unstored_bytes},
-        {"s3", "unpublished_age_seconds", "age of the oldest change that only the spool has", false,
+        {"s3", "unpublished_age_seconds", "age of the oldest change that the log lacks", false,
          s.unpublished_age_ms / 1000},
+        {"s3", "tails_degraded", "buckets whose writes only two of three nodes take", false, tails.degraded},
+        {"s3", "tails_stalled", "buckets whose writes wait for the log, because too few nodes take them", false, tails.stalled},
+        {"s3", "tail_bytes", "bytes of uncommitted writes that nodes keep, in one copy", false, tails.kept_bytes},
         {"s3", "spool_bytes", "bytes in the spool, including those that nodes store already", false,
          s.packs.spool_bytes},
         {"s3", "spool_limit_bytes", "the limit of --spool", false, space_spool_max(d->space)},
@@ -115,7 +110,6 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
          days_until(dates.funded_ms)}};
     memcpy(out, all, sizeof all);
     uint32_t cnt = sizeof all / sizeof *all;
-    cnt += mirror_figures(d, out + cnt);
     return cnt + s3_sts_figures(d, out + cnt);
 }
 
@@ -163,7 +157,7 @@ static void answer_metrics(struct s3_daemon *d, struct dsdn_request *r)
     if (s3_daemon_is_admin(d, r))
         host_route_metrics(d, r);
     else
-        dsdn_answer_error(r, 403, "NOT_LOCAL", "metrics are only for this host and the networks of --admin-from");
+        dsdn_answer_error(r, 403, "NOT_LOCAL", "metrics are only for Prometheus, root and the gateway's user on this host, and for --admin-from");
 }
 
 /* Any other parameter makes it a request for a bucket. */

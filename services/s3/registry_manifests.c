@@ -84,6 +84,7 @@ static int write_manifest(struct task *t)
     entries[0].attribute_cnt = *m->subject ? 4 : 3;
     if (tag_name) entries[cnt++] = oci_empty_entry(&tag, &target, 1);
     if (*m->subject) entries[cnt++] = oci_empty_entry(&referrer, described, 2);
+    c->task.rests_on_earlier = true;
     return oci_write(c, entries, cnt, answer_created);
 }
 

@@ -3,8 +3,7 @@
 
 #include "net/clock.h"
 #include "net/expendable.h"
-#include "sinks/buckets/mirror.h"
-#include "sinks/buckets/tier.h"
+#include "sinks/buckets/tails.h"
 #include "sinks/buckets/versions.h"
 
 #include <sodium.h>
@@ -26,6 +25,7 @@ static void free_if_over(struct task *t)
     if (t->download) bucket_download_free(t->download);
     free(t->body.bytes);
     free(t->working.bytes);
+    dsdn_text_free(&t->early);
     if (t->share) --*t->share;
     t->tasks->stats.active--;
     t->protocol->free(t);
@@ -57,7 +57,7 @@ static bool start_waiting(struct task *t)
     t->tasks->stats.waiting++;
     TAILQ_INSERT_TAIL(&t->tasks->waiting, t, link);
     if (t->deadline_ms) return true;
-    uint64_t ms = t->level == BUCKET_SPOOL ? o->wait_ms : o->wait_log_ms;
+    uint64_t ms = t->level == BUCKET_SPOOL || t->is_part ? o->wait_ms : o->wait_log_ms;
     t->deadline_ms = now + ms;
     dsdn_request_after(t->request, ms, on_deadline);
     if (o->wrote) o->wrote(o->self);
@@ -157,32 +157,45 @@ struct dsdn_request *task_detach(struct task *t)
 
 /* ---- writes ---- */
 
-static enum bucket_level level_of(const struct task *t, const struct bucket *bucket, enum task_write write)
+static enum bucket_level level_of(const struct task *t, enum task_write write)
 {
-    const struct s3_api_options *o = &t->tasks->options;
-    enum bucket_level local = o->mirrored ? BUCKET_MIRROR : BUCKET_SPOOL;
-    if (t->is_part) return local;
-    if (o->ack == S3_ACK_SEALED) return BUCKET_SEALED;
-    if (bucket && bucket_tier_needs_log(bucket)) return BUCKET_LOG;
-    return o->ack == S3_ACK_LOG || (o->ack == S3_ACK_AUTO && write == TASK_CONDITIONAL) ? BUCKET_LOG : local;
+    const enum s3_ack ack = t->tasks->options.ack;
+    if (ack == S3_ACK_SPOOL) return BUCKET_SPOOL;
+    if (ack == S3_ACK_NODES || (ack == S3_ACK_AUTO && write != TASK_CONDITIONAL)) return BUCKET_NODES;
+    if (t->is_part) return BUCKET_SPOOL;
+    return ack == S3_ACK_SEALED ? BUCKET_SEALED : BUCKET_LOG;
 }
 
-/* A part waits for a working mirror, so that the upload does not outrun it, but never for the log. */
-static enum bucket_level level_now(const struct task *t)
+static enum confirm_scope scope_of(const struct task *t)
 {
-    if (t->level != BUCKET_MIRROR) return t->level;
-    enum bucket_level level = mirror_level(t->tasks->options.space, t->serial);
-    return level == BUCKET_LOG && t->is_part ? BUCKET_SPOOL : level;
+    if (t->is_part) return CONFIRM_PART;
+    return t->write == TASK_UNCHANGED || t->rests_on_earlier ? CONFIRM_ALL : CONFIRM_ONE;
+}
+
+/* A large upload may take the nodes longer than any fixed time. */
+static void watch_progress(struct task *t)
+{
+    struct space_status status;
+    space_status(t->tasks->options.space, t->target, &status);
+    const uint64_t work = status.packs.unstored_bytes > TAILS_WRITE_MAX ? status.upkeep_work + status.packs.stored_bytes : t->work;
+    const bool has_progressed = t->work && work != t->work;
+    t->work = work;
+    if (has_progressed) task_progress(t);
+    if (t->status)
+        task_pad_early(t);
+    else if (has_progressed && t->keeps_alive && clock_ticks() - t->settling_ms >= t->tasks->options.wait_ms / 2)
+        t->keeps_alive(t);
 }
 
 static int settle(struct task *t)
 {
     static const char *const names[] = {
-        [BUCKET_SPOOL] = "spool", [BUCKET_MIRROR] = "mirror", [BUCKET_LOG] = "log", [BUCKET_SEALED] = "log"};
-    enum bucket_level level = level_now(t);
-    int rc = space_reached(t->tasks->options.space, t->target, t->serial, level, &t->error);
+        [BUCKET_SPOOL] = "spool", [BUCKET_NODES] = "nodes", [BUCKET_LOG] = "log", [BUCKET_SEALED] = "log"};
+    enum bucket_level level = t->level;
+    int rc = bucket_confirm(t->target, t->serial, scope_of(t), &level, &t->error);
+    if (rc == DSDN_E_AGAIN && level >= BUCKET_LOG) watch_progress(t);
     if (rc && !(rc == DSDN_E_EXISTS && t->write == TASK_UNCHANGED)) return rc;
-    if (!t->writes_more) dsdn_answer_header(t->request, "x-dsdn-durability", names[level]);
+    if (!t->writes_more && !t->status) dsdn_answer_header(t->request, "x-dsdn-durability", names[level]);
     return task_then(t, t->then);
 }
 
@@ -190,17 +203,19 @@ int task_settle(struct task *t, struct bucket *bucket, uint64_t serial, enum tas
 {
     t->written = write != TASK_UNCHANGED;
     t->target = bucket;
+    t->settling_ms = clock_ticks();
     t->serial = serial;
     t->write = write;
-    t->level = level_of(t, bucket, write);
+    t->level = level_of(t, write);
     t->then = then;
     return task_then(t, settle);
 }
 
 /* A client that learns that its write has lost does not need it kept among the conflicts. */
-static unsigned flags_of(const struct task *t, const struct bucket *bucket, enum task_write write)
+static unsigned flags_of(const struct task *t, enum task_write write)
 {
-    return write == TASK_CONDITIONAL && level_of(t, bucket, write) >= BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
+    if (t->is_part) return BUCKET_PART;
+    return write == TASK_CONDITIONAL && level_of(t, write) >= BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
 }
 
 int task_write(struct task *t, struct bucket *bucket, const struct bucket_change *changes, uint32_t cnt, task_step *then)
@@ -209,7 +224,7 @@ int task_write(struct task *t, struct bucket *bucket, const struct bucket_change
     enum task_write write = cnt ? TASK_PLAIN : TASK_UNCHANGED;
     for (uint32_t i = 0; i < cnt; i++)
         if (changes[i].conditional) write = TASK_CONDITIONAL;
-    int rc = cnt ? bucket_write(bucket, changes, cnt, flags_of(t, bucket, write), &serial, &t->error) : DSDN_OK;
+    int rc = cnt ? bucket_write(bucket, changes, cnt, flags_of(t, write), &serial, &t->error) : DSDN_OK;
     return rc ? rc : task_settle(t, bucket, serial, write, then);
 }
 
@@ -220,7 +235,7 @@ int task_edit(struct task *t, struct bucket *bucket, struct version_edit *edits,
     enum task_write write = TASK_PLAIN;
     for (uint32_t i = 0; i < cnt; i++)
         if (edits[i].change.conditional) write = TASK_CONDITIONAL;
-    int rc = cnt ? versions_edit(bucket, edits, cnt, flags_of(t, bucket, write), NULL, &t->error) : DSDN_OK;
+    int rc = cnt ? versions_edit(bucket, edits, cnt, flags_of(t, write), NULL, &t->error) : DSDN_OK;
     return rc ? rc : task_settle(t, bucket, space_serial(space), space_serial(space) == before ? TASK_UNCHANGED : write, then);
 }
 

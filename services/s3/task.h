@@ -64,14 +64,19 @@ struct task {
     uint32_t group;             /* of the packs that those two store into */
     unsigned status;            /* of the answer; 0: none yet */
     bool writes_more;           /* another transaction follows, and gives the answer its x-dsdn-durability */
+    bool rests_on_earlier;      /* its write is useless without earlier ones, as a manifest without its blobs */
     bool written;               /* its transaction is in the spool, whatever the answer */
+    /* If set, it is called once when a large write has long been on its way to the log.  It calls task_answer_early. */
+    void (*keeps_alive)(struct task *task);
 
     /* private */
     const struct task_protocol *protocol;
     task_step *step, *then;
     uint16_t *share;
     TAILQ_ENTRY(task) link;
-    uint64_t deadline_ms, serial, body_max, unread;
+    uint64_t deadline_ms, serial, work, settling_ms, padded_ms, body_max, unread;
+    struct dsdn_text early; /* all of an early answer so far */
+    bool has_ended_early;
     bool running, waiting, wants_body, held, ended, peeking, copying, busy, fed, refused;
     enum task_write write;
     enum bucket_level level;
@@ -128,7 +133,8 @@ int task_write(struct task *task, struct bucket *bucket, const struct bucket_cha
 /* task_edit is the same for versions_edit. */
 struct version_edit;
 int task_edit(struct task *task, struct bucket *bucket, struct version_edit *edits, uint32_t cnt, task_step *then);
-/* task_settle waits until the transaction is as durable as the options ask, and adds x-dsdn-durability to the answer. */
+/* task_settle waits until the transaction is as durable as the options ask, and adds x-dsdn-durability to the answer.
+ * LOCKED: another writer has taken the bucket over. */
 int task_settle(struct task *task, struct bucket *bucket, uint64_t serial, enum task_write write, task_step *then);
 
 /* ---- answers: they return 0 ---- */
@@ -137,8 +143,14 @@ int task_answer(struct task *task, unsigned status, const char *type, const void
 /* task_answer_head answers HEAD, or with 304 any request.  `len` is that of the body that is left out. */
 int task_answer_head(struct task *task, unsigned status, uint64_t len);
 
-/* ---- between task.c and task_body.c ---- */
+/* ---- an answer that begins while the task waits; task->status is then set ---- */
 
+void task_answer_early(struct task *task, const char *type, const char *prefix);
+int task_end_early(struct task *task, const char *rest, size_t len);
+
+/* ---- between the files of tasks ---- */
+
+void task_pad_early(struct task *task);
 void task_run(struct task *task);
 
 #endif

@@ -149,6 +149,11 @@ static int give_seal_of_written(struct call *c)
     return rc == DSDN_E_AGAIN ? rc : DSDN_OK;
 }
 
+void call_give_new_version(struct call *c)
+{
+    if (!version_id_is_null(c->version.id)) call_header_version(c, VERSION_HEADER, c->version.id);
+}
+
 static int describe_written(struct task *t)
 {
     struct call *c = call_of(t);
@@ -158,7 +163,7 @@ static int describe_written(struct task *t)
                                          .attributes = c->attributes.items};
     int rc = give_seal_of_written(c);
     if (rc) return rc;
-    if (!version_id_is_null(c->version.id)) call_header_version(c, VERSION_HEADER, c->version.id);
+    call_give_new_version(c);
     call_give_expiration(c, &written);
     return task_then(t, c->version.answer);
 }

@@ -41,6 +41,8 @@ int call_find_original(struct call *c, const char *key, const char *version);
 void call_header_version(struct call *c, const char *name, struct version_id id);
 /* Adds x-amz-version-id for c->entry, if the bucket has versions. */
 void call_give_version(struct call *c);
+/* Likewise for the one that call_write_version has written. */
+void call_give_new_version(struct call *c);
 /* call_describe_object also adds its lock and its expiry.  call_await_description reads what that needs. */
 int call_await_description(struct call *c);
 void call_describe_object(struct call *c);

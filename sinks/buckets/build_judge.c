@@ -206,20 +206,76 @@ static int judge_changes(struct bucket *b, struct transaction *t, bool contested
                : versions_replay(&u->versions, t, rescues, &b->attempt->conflicts, error);
 }
 
+/* ---- tails ---- */
+
+/* A commit has a tail's transaction already, from its writer or from somebody who has read the tail. */
+static bool is_repeated(const struct bucket_tail *tail, const struct transaction *t)
+{
+    if (t->moves.len) return false;
+    if (t->source_origin != tail->origin) return t->header.flags & TRANSACTION_ADOPTED;
+    return t->source_serial <= tail->through;
+}
+
+/* Its writer must not confirm it, because the tail may have left it out. */
+static void pass_over(struct attempt *a, struct transaction *t)
+{
+    for (uint32_t i = 0; i < t->cnt; i++) t->changes[i].outcome = OUTCOME_DROPPED;
+    t->loses = !(t->header.flags & TRANSACTION_ADOPTED);
+    if (!a->commit.settings.copies) { /* there is no head, and a commit needs settings */
+        (void)transaction_apply(t, &a->commit.settings);
+        a->commit.settings.deleted = true;
+    }
+    attempt_note_progress(&a->commit, &t->header);
+}
+
+static bool is_displaced(const struct bucket *b, const struct transaction *t)
+{
+    const struct bucket_settings *s = &b->attempt->commit.settings;
+    if (t->header.flags & TRANSACTION_EXCLUSIVE && space_names_other_writer(b->space, s)) return true;
+    return !transaction_knows_tail(t, s);
+}
+
+/* A write that nodes may have confirmed cannot lose its key afterwards. */
+static bool may_be_confirmed(const struct bucket *b, const struct transaction *t)
+{
+    if (t->header.flags & TRANSACTION_UPKEEP) return false;
+    return t->header.flags & TRANSACTION_ADOPTED ||
+           (t->header.origin == b->space->origins[0] && t->header.origin == b->attempt->commit.settings.tail.origin);
+}
+
+/* The commit that ends a tail tells its writer which transactions it must not publish again. */
+static void note_tail(struct bucket_commit *c, const struct bucket_tail *before, const struct transaction *t)
+{
+    struct bucket_tail *now = &c->settings.tail;
+    if (now->origin == t->source_origin && now->through < t->source_serial) now->through = t->source_serial;
+    if (!before->origin || before->origin == now->origin) return;
+    for (uint32_t i = 0; i < c->progress_cnt; i++)
+        if (c->progress[i].origin == before->origin && c->progress[i].serial >= before->through) return;
+    attempt_note_progress(c, &(struct transaction_header){.origin = before->origin, .serial = before->through});
+}
+
+/* ---- transactions ---- */
+
 /* After AGAIN it is called again for the same transaction. */
 static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
 {
     struct attempt *a = b->attempt;
     bool contested = attempt_is_contested(b, t), deletes = t->header.which & BUCKET_SET_DELETED;
-    t->loses = deletes && contested && !a->commit.settings.deleted;
+    const struct bucket_tail tail = a->commit.settings.tail;
+    if (is_repeated(&tail, t)) {
+        pass_over(a, t);
+        return DSDN_OK;
+    }
+    const bool displaced = is_displaced(b, t);
+    t->loses = displaced || (deletes && contested && !a->commit.settings.deleted);
     bool rescues = !(t->header.flags & BUCKET_KEEP_VERSION) &&
                    (t->was_published || !(t->header.flags & BUCKET_NO_RESCUE));
-    int rc = judge_changes(b, t, contested, rescues, error);
+    int rc = judge_changes(b, t, contested && !may_be_confirmed(b, t), rescues, error);
     if (rc) return rc;
     bool upkeep = t->header.flags & (TRANSACTION_UPKEEP | TRANSACTION_MOVES);
     bool revives = may_revive(b, t);
     if (upkeep && !t->moves.len && a->commit.settings.deleted) t->loses = true;
-    if (!upkeep && (!t->loses || (rescues && !deletes)) && !apply_settings(b, t))
+    if (!upkeep && !displaced && (!t->loses || (rescues && !deletes)) && !apply_settings(b, t))
         return dsdn_fail(
             error, DSDN_E_EXISTS,
             "another writer has made bucket %s %s; the writes in the spool wait until that writer deletes it",
@@ -235,6 +291,7 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
     /* Older runs have the keys of deleted and replaced objects, which a new reader must not get. */
     a->builder->merge_all |= t->header.flags & BUCKET_MERGE_ALL || t->header.which & BUCKET_ADD_READERS;
     a->builder->forgets |= t->header.flags & BUCKET_FORGET && !t->loses;
+    note_tail(&a->commit, &tail, t);
     attempt_note_progress(&a->commit, &t->header);
     for (uint32_t i = 0; i < t->cnt; i++) {
         struct change *c = &t->changes[i];

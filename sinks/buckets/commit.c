@@ -7,7 +7,7 @@
 #include <sodium.h>
 
 /* record: magic, version, the bucket's digest, the head of a file manifest (cipher and locks), the body, the length. */
-enum { VERSION_MAX = 2, DIGEST_AT = 9, HEAD_AT = 41, PUBLIC_HEAD = 16, PRIVATE_HEAD = 48, TRAILER = 4, COPIES_MAX = 16 };
+enum { VERSION_PLAIN = 2, VERSION_TAIL = 3, VERSION_MAX = VERSION_TAIL, DIGEST_AT = 9, HEAD_AT = 41, PUBLIC_HEAD = 16, PRIVATE_HEAD = 48, TRAILER = 4, COPIES_MAX = 16 };
 static const uint8_t MAGIC[8] = {'D', 'S', 'D', 'N', 'B', 'C', 'K', 'T'};
 
 _Static_assert(HEAD_AT + DSDN_FILE_HEAD_MAX + sizeof(struct bucket_commit) + DSDN_FILE_TAG + TRAILER <= BUCKET_COMMIT_MAX, "a record fits");
@@ -51,6 +51,8 @@ static const char *fault_of(const struct bucket_commit *commit)
     if (settings->reader_cnt > BUCKET_READERS_MAX || commit->run_cnt > BUCKET_RUNS_MAX || commit->progress_cnt > BUCKET_PROGRESS_MAX)
         return "it has too many readers, runs or origins";
     if (commit->map_cnt > BUCKET_RUNS_MAX) return "its map has too many runs";
+    if (settings->tail.origin && (settings->tail.place.node_cnt < TAIL_QUORUM || settings->tail.place.node_cnt > TAIL_NODES))
+        return "its tail has too few or too many nodes";
     const char *fault = bucket_features_fault(&settings->features);
     if (!fault) fault = fault_of_runs(commit->runs, commit->run_cnt, settings->enc);
     return fault ? fault : fault_of_runs(commit->map, commit->map_cnt, settings->enc);
@@ -102,6 +104,12 @@ static void put_body(uint8_t **out, const struct bucket_commit *commit)
     bytes_put_number(out, commit->upgraded_ms, 8);
     bytes_put_number(out, commit->map_cnt, 1);
     put_runs(out, commit->map, commit->map_cnt);
+    if (!settings->tail.origin) return;
+    bytes_put_number(out, settings->tail.origin, 8);
+    bytes_put_number(out, settings->tail.through, 8);
+    bytes_put(out, settings->tail.place.id, TAIL_ID_BYTES);
+    bytes_put_number(out, settings->tail.place.node_cnt, 1);
+    bytes_put(out, settings->tail.place.nodes, 32 * (size_t)settings->tail.place.node_cnt);
 }
 
 int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_id *id, uint8_t record[BUCKET_COMMIT_MAX], uint32_t *len,
@@ -111,7 +119,7 @@ int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_i
     const char *fault = fault_of(commit);
     if (fault) return dsdn_fail(error, DSDN_E_USAGE, "cannot write a commit: %s", fault);
     memcpy(record, MAGIC, sizeof MAGIC);
-    record[sizeof MAGIC] = VERSION_MAX;
+    record[sizeof MAGIC] = settings->tail.origin ? VERSION_TAIL : VERSION_PLAIN;
     digest_of(id, record + DIGEST_AT);
 
     uint8_t key[32], readers[1 + BUCKET_READERS_MAX][32];
@@ -164,7 +172,18 @@ static void get_runs(struct bytes_in *in, struct bucket_run *runs, uint32_t cnt)
     }
 }
 
-static bool get_body(struct bytes_in *in, struct bucket_commit *commit)
+static bool get_tail(struct bytes_in *in, struct bucket_tail *tail)
+{
+    tail->origin = bytes_get_number(in, 8);
+    tail->through = bytes_get_number(in, 8);
+    bytes_get(in, tail->place.id, TAIL_ID_BYTES);
+    tail->place.node_cnt = (uint8_t)bytes_get_number(in, 1);
+    if (!tail->origin || tail->place.node_cnt > TAIL_NODES) return false;
+    bytes_get(in, tail->place.nodes, 32 * (size_t)tail->place.node_cnt);
+    return true;
+}
+
+static bool get_body(struct bytes_in *in, uint8_t version, struct bucket_commit *commit)
 {
     struct bucket_settings *settings = &commit->settings;
     commit->generation = bytes_get_number(in, 8);
@@ -198,6 +217,7 @@ static bool get_body(struct bytes_in *in, struct bucket_commit *commit)
         if (!bucket_features_decode(features, &settings->features) || commit->map_cnt > BUCKET_RUNS_MAX) return false;
         get_runs(in, commit->map, commit->map_cnt);
     }
+    if (version == VERSION_TAIL && !get_tail(in, &settings->tail)) return false;
     return !in->failed && in->at == in->end;
 }
 
@@ -212,7 +232,7 @@ static int read_body(const uint8_t *body, size_t len, uint8_t version, uint8_t e
     memset(commit, 0, sizeof *commit);
     commit->settings.enc = enc;
     commit->settings.format1 = version == 1;
-    const char *fault = get_body(&in, commit) ? fault_of(commit) : "its fields cannot be parsed";
+    const char *fault = get_body(&in, version, commit) ? fault_of(commit) : "its fields cannot be parsed";
     return fault ? malformed(error, fault) : 0;
 }
 

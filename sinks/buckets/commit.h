@@ -13,6 +13,7 @@
 #include "sinks/buckets/features.h"
 #include "sinks/buckets/names.h"
 #include "sinks/buckets/run.h"
+#include "sinks/tails/tail.h"
 
 enum { BUCKET_READERS_MAX = 63, BUCKET_PROGRESS_MAX = 64, BUCKET_WRITER_NAME_MAX = 63, BUCKET_COMMIT_MAX = 32768 };
 
@@ -20,6 +21,13 @@ enum { BUCKET_READERS_MAX = 63, BUCKET_PROGRESS_MAX = 64, BUCKET_WRITER_NAME_MAX
 struct bucket_writer {
     uint8_t id[16];
     char name[BUCKET_WRITER_NAME_MAX + 1]; /* printable ASCII, such as a host name */
+};
+
+/* Where the writer keeps the writes that it has confirmed and not yet committed (tails.h).  All zero: it has none. */
+struct bucket_tail {
+    struct tail_place place;
+    uint64_t origin;  /* of the run that writes it */
+    uint64_t through; /* the commit has that run's transactions up to this serial */
 };
 
 struct bucket_settings {
@@ -30,11 +38,19 @@ struct bucket_settings {
     uint64_t created_ms;
     uint64_t keep_ms; /* how long a replaced commit stays readable */
     struct bucket_writer writer;
+    struct bucket_tail tail;
     uint32_t reader_cnt;
     uint8_t readers[BUCKET_READERS_MAX][32]; /* Ed25519 keys */
     bool format1;                            /* the head's record has format 1, which is only read.  The next commit converts the bucket */
     struct bucket_features features;
 };
+
+/* Of the record that has these settings. */
+static inline unsigned bucket_format(const struct bucket_settings *settings)
+{
+    if (settings->format1) return 1;
+    return settings->tail.origin ? 3 : 2;
+}
 
 /* The copies of loose packs and of volumes without a code.  They survive as many failures as a stripe. */
 static inline uint8_t bucket_copies(const struct bucket_settings *settings)
@@ -59,7 +75,8 @@ struct bucket_commit {
     struct bucket_run map[BUCKET_RUNS_MAX];               /* oldest first */
 };
 
-/* bucket_commit_seal writes the record, in format 2.  USAGE: a reader's key is not valid. */
+/* bucket_commit_seal writes the record: in format 3 if it names a tail, so that no program that would overlook the tail takes the
+ * bucket over, and otherwise in format 2.  USAGE: a reader's key is not valid. */
 int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_id *id, uint8_t record[BUCKET_COMMIT_MAX], uint32_t *len,
                        struct dsdn_error *error);
 void bucket_root_of(uint64_t pack, struct dsdn_view record, uint8_t root[32]);

@@ -3,6 +3,7 @@
 
 #include "sinks/buckets/configuration.h"
 #include "sinks/buckets/run_block.h"
+#include "sinks/buckets/tails_private.h"
 #include "sinks/files/format.h"
 #include "sinks/publish/journal.h"
 
@@ -69,6 +70,7 @@ void bucket_count_in(struct bucket *b, struct transaction *t)
 {
     if (!b->unpublished) b->unpublished = t;
     b->unpublished_cnt += t->cnt ? t->cnt : 1;
+    if (t->header.flags & TRANSACTION_ADOPTED) b->tailing.adopted = t->header.serial;
     if (t->moves.len && b->settings.copies) return;
     (void)transaction_apply(t, &b->settings);
     if (t->moves.len) b->settings.deleted = true; /* there is no head, and its commit will not create the bucket */
@@ -120,7 +122,7 @@ static void sort_transactions(struct bucket *b, uint64_t sequence)
     uint8_t copies = bucket_copies(&b->settings);
     b->published = found.serial;
     b->unpublished = NULL;
-    b->unpublished_cnt = b->cleared = 0;
+    b->unpublished_cnt = b->cleared = b->tailing.adopted = 0;
     b->settings = b->commit.settings;
     for (struct transaction *t = b->first; t; t = t->next) {
         if (t->header.serial > b->published) {
@@ -189,6 +191,7 @@ static int move_head(struct bucket *b, const struct remote_head *head, uint64_t 
     memcpy(b->root, head->root, 32);
     b->view++;
     sort_transactions(b, sequence);
+    tails_follow_head(b);
     if (a && b->published >= a->serial) {
         s->commits++;
         b->wasted = 0;

@@ -1,7 +1,6 @@
 #include "sinks/buckets/private.h"
 
 #include "log/remedy.h"
-#include "sinks/buckets/mirror.h"
 #include "sinks/publish/journal.h"
 
 #include <stdio.h>
@@ -33,13 +32,13 @@ bool journal_next(const struct dsdn_text *records, size_t *at, struct dsdn_view 
     return true;
 }
 
-static bool put_space(struct dsdn_text *to, const struct space *s, uint64_t serial, bool with_this_run)
+static bool put_space(struct dsdn_text *to, const struct space *s, uint64_t serial)
 {
-    size_t cnt = s->origin_cnt - !with_this_run;
+    size_t cnt = s->origin_cnt;
     uint8_t record[SPACE_LEN + sizeof s->origins] = {JOURNAL_SPACE};
     memcpy(record + 1, s->options.key->public_key, 32);
     dsdn_store64(record + 33, serial);
-    memcpy(record + SPACE_LEN, s->origins + !with_this_run, 8 * cnt);
+    memcpy(record + SPACE_LEN, s->origins, 8 * cnt);
     return journal_put(to, record, SPACE_LEN + 8 * cnt);
 }
 
@@ -56,7 +55,7 @@ static bool put_published(struct dsdn_text *to, const struct bucket *b)
 bool journal_add(struct space *s, const struct transaction *t)
 {
     struct journal *j = &s->journal;
-    if (!j->introduced) j->introduced = put_space(&j->queue, s, s->serial, true);
+    if (!j->introduced) j->introduced = put_space(&j->queue, s, s->serial);
     return j->introduced && journal_put(&j->queue, t->record.bytes, t->record.len);
 }
 
@@ -184,7 +183,6 @@ static void end_job(struct work_item *job)
     }
     j->durable = j->batch_serial;
     j->written = 0;
-    mirror_add(s, &j->batch);
     empty(&j->batch);
 }
 
@@ -196,12 +194,12 @@ static bool is_mostly_settled(const struct space *s)
     return s->now_ms >= j->rewrite_ms && dsdn_journal_bytes(j->file) > (j->live_bytes ? 2 * j->live_bytes + SLACK : idle);
 }
 
-static bool copy_live(const struct space *s, uint64_t serial, bool with_this_run, struct dsdn_text *to)
+static bool copy_live(const struct space *s, struct dsdn_text *to)
 {
-    bool done = put_space(to, s, serial, with_this_run);
+    bool done = put_space(to, s, s->serial);
     for (const struct bucket *b = s->buckets; done && b; b = b->next) {
         if (b->first && b->noted.serial) done = put_published(to, b);
-        for (const struct transaction *t = b->first; done && t && t->header.serial <= serial; t = t->next)
+        for (const struct transaction *t = b->first; done && t; t = t->next)
             done = journal_put(to, t->record.bytes, t->record.len);
     }
     return done;
@@ -217,7 +215,7 @@ static void start_job(struct space *s, struct workers *jobs)
         j->batch = j->queue;
         j->queue = spare;
         j->batch_serial = s->serial;
-        if (rewrite && !copy_live(s, s->serial, true, &j->rewrite)) empty(&j->rewrite);
+        if (rewrite && !copy_live(s, &j->rewrite)) empty(&j->rewrite);
     }
     if (packs_sync_begin(s->packs, &j->packs, &j->failure)) {
         empty(&j->rewrite);
@@ -251,11 +249,6 @@ void journal_close(struct space *s)
 }
 
 /* ---- for the mirror ---- */
-
-bool journal_copy_durable(const struct space *s, bool has_written, struct dsdn_text *records)
-{
-    return copy_live(s, s->journal.durable, has_written, records);
-}
 
 int journal_replace(struct space *s, struct dsdn_text *records, struct dsdn_error *error)
 {

@@ -46,8 +46,6 @@ void journal_note_published(struct space *s, const struct bucket *b);
 bool journal_put(struct dsdn_text *records, const void *record, size_t len);
 /* False: the end. */
 bool journal_next(const struct dsdn_text *records, size_t *at, struct dsdn_view *record);
-/* journal_copy_durable lists what is synced and not settled.  has_written: that includes this run's origin.  False: no memory. */
-bool journal_copy_durable(const struct space *s, bool has_written, struct dsdn_text *records);
 /* journal_replace gives a space that is being opened these records in place of its own. */
 int journal_replace(struct space *s, struct dsdn_text *records, struct dsdn_error *error);
 
@@ -56,7 +54,7 @@ struct journal_summary {
     uint32_t origin_cnt;
     uint64_t serial, transactions;
 };
-/* journal_summarize adds the next record.  On any thread. */
+/* journal_summarize adds the next record. */
 int journal_summarize(struct journal_summary *summary, struct dsdn_view record, struct dsdn_error *error);
 
 #endif

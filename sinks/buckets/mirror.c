@@ -1,188 +1,233 @@
-/* mirror.c: decides whose writes a mirror has, and what its thread does next. */
+/* mirror.c: reads a mirror, decides whose writes it has, and copies them to the spool. */
 #include "sinks/buckets/mirror.h"
 
-#include "sinks/buckets/mirror_dir.h"
-#include "sinks/buckets/mirror_thread.h"
+#include "log/array.h"
+#include "log/remedy.h"
 #include "sinks/buckets/packs_private.h"
 #include "sinks/buckets/private.h"
 #include "sinks/publish/journal.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
+
+#define RECOVERED "journal.recovered"
 
 enum {
-    LATE_MS = 5000, /* of lag, after which writes also wait for the log */
-    HUNG_S = 15,    /* without progress */
-    RETRY_MS = 5000,
-    LOOK_MS = 2000,        /* between updates that no record waits for ... */
-    AHEAD_BYTES = 4 << 20, /* ... unless the spool has changed by so much */
-    QUEUE_MAX = 8 << 20,
-    SLACK = 1 << 20,
+    RECORD_PACK = 0x80, /* beside enum journal_record; then len, crc and the name */
+    PACK_HEAD_LEN = 1 + 4 + 4,
+    NONCE_LEN = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
+    OVERHEAD = NONCE_LEN + crypto_aead_xchacha20poly1305_ietf_ABYTES,
+    NAME_CAP = 192,
+    DIR_CAP = PATH_MAX - (2 * NAME_MAX), /* leaves room for any name in a folder of it */
 };
-
-enum job { JOB_NONE, JOB_OPEN, JOB_OPEN_TO_REPLAY, JOB_REFILL, JOB_REPLAY, JOB_UPDATE };
 
 struct mirror {
-    struct mirror_thread thread;
-    enum job job;
-    /* While there is a job, the thread owns these. */
-    struct mirror_dir dir;
-    struct mirror_update update;
-    struct dsdn_error result;
-
     struct mirror_status status;
-    bool ours;        /* it is open, and has no writes that the spool lacks */
-    bool continuous;  /* its journal, the update and the queue together have all records */
-    bool keeps_names; /* its journal has transactions */
-    bool behind;      /* it has been catching up since behind_ms */
-    struct dsdn_text queue;
-    uint64_t start_serial, update_serial, durable;
-    uint64_t update_spool_bytes, rewritten_bytes;
-    uint64_t next_ms, behind_ms, progress_ms;
-    unsigned progress;
+    uint64_t serial; /* the spool's last at the start */
 };
 
-static void reset(struct dsdn_text *records)
+struct mirrored_pack {
+    char name[NAME_CAP]; /* of its file, also in the spool */
+    uint32_t len, crc;
+};
+
+struct contents {
+    struct space *space;
+    uint8_t key[32];
+    struct journal_summary found;
+    struct dsdn_text records;
+    struct mirrored_pack *packs;
+    size_t pack_cnt, pack_cap;
+};
+
+struct path {
+    char text[PATH_MAX];
+};
+
+static struct path path_in(const char *dir, const char *folder, const char *name)
 {
-    dsdn_text_free(records);
-    dsdn_text_init(records, SIZE_MAX / 2, 0);
+    struct path path;
+    (void)snprintf(path.text, sizeof path.text, "%s/%s%s%s", dir, folder, *name ? "/" : "", name);
+    return path;
 }
 
-/* ---- on the thread ---- */
-
-static int perform(struct mirror *m)
+static int fail_memory(struct dsdn_error *error)
 {
-    switch (m->job) {
-    case JOB_OPEN: return mirror_dir_open(&m->dir, NULL, &m->result);
-    case JOB_OPEN_TO_REPLAY: return mirror_dir_open(&m->dir, &m->update.records, &m->result);
-    case JOB_UPDATE: return mirror_dir_update(&m->dir, &m->update, &m->result);
-    default: return mirror_dir_restore(&m->dir, m->job == JOB_REPLAY, &m->result);
-    }
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
 }
 
-static void run_job(void *self)
+/* ---- its journal ---- */
+
+/* The newest come last, and most records are about those. */
+static struct mirrored_pack *find_pack(const struct contents *c, const char *name)
 {
-    struct mirror *m = self;
-    m->result = (struct dsdn_error)DSDN_ERROR_INIT;
-    m->result.code = perform(m);
-    if (m->result.code) mirror_dir_close(&m->dir); /* so that it can be unmounted */
+    for (size_t i = c->pack_cnt; i--;)
+        if (!strcmp(c->packs[i].name, name)) return &c->packs[i];
+    return nullptr;
 }
 
-static void release(void *self)
+static int read_pack(struct contents *c, struct dsdn_view record, struct dsdn_error *error)
 {
-    struct mirror *m = self;
-    mirror_dir_close(&m->dir);
-    free(m->update.packs.items);
-    dsdn_text_free(&m->update.records);
-    dsdn_text_free(&m->queue);
-    sodium_memzero(m->dir.key, sizeof m->dir.key);
-    free(m);
+    struct mirrored_pack pack = {};
+    struct pack_found parsed;
+    if (record.len > PACK_HEAD_LEN && record.len - PACK_HEAD_LEN < sizeof pack.name)
+        memcpy(pack.name, record.bytes + PACK_HEAD_LEN, record.len - PACK_HEAD_LEN);
+    if (!pack_name_parse(pack.name, true, &parsed))
+        return dsdn_fail(error, DSDN_E_FORMAT, "a record names no pack");
+    pack.len = dsdn_load32(record.bytes + 1);
+    pack.crc = dsdn_load32(record.bytes + 5);
+    struct mirrored_pack *known = find_pack(c, pack.name);
+    if (known) *known = pack;
+    return known || ARRAY_ADD(c->packs, c->pack_cnt, c->pack_cap, pack) ? DSDN_OK : fail_memory(error);
+}
+
+static int read_plain(struct contents *c, struct dsdn_view record, struct dsdn_error *error)
+{
+    if (record.bytes[0] == RECORD_PACK) return read_pack(c, record, error);
+    int rc = journal_summarize(&c->found, record, error);
+    return rc || journal_put(&c->records, record.bytes, record.len) ? rc : fail_memory(error);
+}
+
+static int read_record(void *self, const uint8_t *sealed, size_t len, struct dsdn_error *error)
+{
+    struct contents *c = self;
+    uint8_t *plain = malloc(len);
+    if (!plain) return fail_memory(error);
+    bool opens = len > OVERHEAD && crypto_aead_xchacha20poly1305_ietf_decrypt(
+                                       plain, nullptr, nullptr, sealed + NONCE_LEN, len - NONCE_LEN,
+                                       c->space->options.genesis, 32, sealed, c->key) == 0;
+    int rc = opens ? read_plain(c, (struct dsdn_view){plain, len - OVERHEAD}, error)
+                   : dsdn_fail(error, DSDN_E_USAGE, "it belongs to another space; name another directory");
+    free(plain);
+    return rc;
+}
+
+static int read_journal(struct contents *c, const char *path, struct dsdn_error *error)
+{
+    static const char purpose[] = "DSDN-mirror-v1";
+    const struct space_options *o = &c->space->options;
+    const struct dsdn_journal_options options = {
+        o->io, path, DSDN_JOURNAL_MIRROR, o->genesis, TRANSACTION_MAX + OVERHEAD, read_record, c};
+    struct dsdn_journal *journal = nullptr;
+    uint64_t cut;
+    bool created;
+    (void)crypto_generichash(c->key, 32, (const uint8_t *)purpose, strlen(purpose), o->key->secret, 32);
+    int rc = dsdn_journal_open(&options, &journal, &created, &cut, error);
+    dsdn_journal_close(journal);
+    sodium_memzero(c->key, sizeof c->key);
+    if (rc == DSDN_E_LOCKED) return dsdn_fail(error, rc, "a running gateway uses it; stop that one first");
+    if (rc == DSDN_E_CHECKSUM || rc == DSDN_E_TRUNCATED)
+        error_add_remedy(error, "to go on without the writes that only the mirror has, leave out --mirror");
+    return rc;
+}
+
+/* ---- its packs ---- */
+
+static int restore_pack(const struct space_options *o, const struct mirrored_pack *pack,
+                        struct dsdn_error *error)
+{
+    const struct path from = path_in(o->mirror->dir, "packs", pack->name);
+    uint8_t *bytes;
+    size_t len;
+    if (o->mirror->opening) o->mirror->opening(o->mirror->self);
+    int rc = dsdn_io_read_file(o->io, from.text, BUCKET_PACK_MAX, &bytes, &len, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc; /* it has left the spool since its last record */
+    if (len < pack->len || dsdn_crc32c(0, bytes, pack->len) != pack->crc)
+        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, from.text, DSDN_NO_OFFSET,
+                          "a pack is damaged; to go on without its uncommitted objects, remove this file");
+    else
+        rc = dsdn_io_write_file(o->io, path_in(o->dir, "spool", pack->name).text, bytes, pack->len, error);
+    free(bytes);
+    return rc;
+}
+
+static int remove_other_packs(const struct contents *c, const char *folder, struct dsdn_error *error)
+{
+    const struct space_options *o = &c->space->options;
+    struct pack_found parsed;
+    DIR *listing = opendir(folder);
+    if (!listing) return dsdn_fail_errno(error, errno, "cannot list %s", folder);
+    int rc = DSDN_OK;
+    for (const struct dirent *e; !rc && (e = readdir(listing));)
+        if (pack_name_parse(e->d_name, true, &parsed) && !find_pack(c, e->d_name) &&
+            o->io->unlink(o->io->self, path_in(o->dir, "spool", e->d_name).text) != 0 && errno != ENOENT)
+            rc = dsdn_fail_errno(error, errno, "cannot remove a pack");
+    (void)closedir(listing);
+    return rc;
+}
+
+/* It copies those that the spool lacks.  With `exactly` it copies all, and the spool keeps no others. */
+static int restore_packs(const struct contents *c, bool exactly, struct dsdn_error *error)
+{
+    const struct space_options *o = &c->space->options;
+    const struct path folder = path_in(o->dir, "spool", "");
+    if (o->io->mkdir(o->io->self, folder.text, 0700) != 0 && errno != EEXIST)
+        return dsdn_fail_errno(error, errno, "cannot create %s", folder.text);
+    int rc = dsdn_io_sync_parent(o->io, folder.text, error);
+    for (size_t i = 0; !rc && i < c->pack_cnt; i++)
+        if (exactly || access(path_in(o->dir, "spool", c->packs[i].name).text, F_OK) != 0)
+            rc = restore_pack(o, &c->packs[i], error);
+    if (!rc && exactly) rc = remove_other_packs(c, folder.text, error);
+    return rc ? rc : dsdn_io_sync_dir(o->io, folder.text, error);
 }
 
 /* ---- whose writes it has ---- */
 
-static bool mirror_has_origin(const struct mirror *m, uint64_t origin)
+static bool has_origin(const struct contents *c, uint64_t origin)
 {
-    for (uint32_t i = 0; i < m->dir.found.origin_cnt; i++)
-        if (m->dir.found.origins[i] == origin) return true;
+    for (uint32_t i = 0; i < c->found.origin_cnt; i++)
+        if (c->found.origins[i] == origin) return true;
     return false;
 }
 
 /* The spool has no transactions but those of runs that the mirror continues. */
-static bool continues_spool(const struct space *s)
+static bool continues_spool(const struct contents *c)
 {
-    for (const struct bucket *b = s->buckets; b; b = b->next)
+    for (const struct bucket *b = c->space->buckets; b; b = b->next)
         for (const struct transaction *t = b->first; t; t = t->next)
-            if (!mirror_has_origin(s->mirror, t->header.origin)) return false;
+            if (!has_origin(c, t->header.origin)) return false;
     return true;
 }
 
 /* A mirror is never ahead of its own spool, unless that was put back from a backup. */
-static bool is_copy_of_spool(const struct space *s)
+static bool is_copy_of_spool(const struct contents *c)
 {
-    const struct journal_summary *found = &s->mirror->dir.found;
-    return found->origins[0] == s->origins[0] ||
-           (space_has_origin(s, found->origins[0]) && found->serial <= s->mirror->start_serial);
+    return space_has_origin(c->space, c->found.origins[0]) && c->found.serial <= c->space->serial;
 }
 
 /* An empty mirror is newer too if another gateway has published the spool's transactions from it. */
-static bool is_newer_than_spool(const struct space *s)
+static bool is_newer_than_spool(const struct contents *c)
 {
-    return !is_copy_of_spool(s) &&
-           (s->mirror->dir.found.transactions || (s->journal.live_bytes && continues_spool(s)));
-}
-
-static int fail_newer(const struct space *s, struct dsdn_error *error)
-{
-    if (continues_spool(s))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "it is newer than the spool, and may have writes that the network lacks; start with "
-                         "--take-over to replay it, or name another directory");
-    return dsdn_fail(
-        error, DSDN_E_USAGE,
-        "it and the spool have writes of different gateways; to keep both, run without --mirror until "
-        "`dsdn bucket flush` succeeds, move %.100s away, and start with --take-over and --mirror",
-        s->options.dir);
-}
-
-/* ---- jobs ---- */
-
-static int note_trouble(struct mirror *m, const struct dsdn_error *why)
-{
-    dsdn_fail(&m->status.trouble, why->code, "the mirror %.100s: %s", m->dir.path, why->message);
-    if (why->code == DSDN_E_CHECKSUM) dsdn_error_at(&m->status.trouble, why->file, why->offset);
-    return why->code;
-}
-
-static int fail_hung(struct dsdn_error *error)
-{
-    return dsdn_fail(error, DSDN_E_IO, "it has not responded for %d seconds", HUNG_S);
-}
-
-static bool has_progressed(struct mirror *m)
-{
-    unsigned before = m->progress;
-    m->progress = m->dir.progress;
-    return m->progress != before;
-}
-
-static void start_job(struct space *s, enum job job)
-{
-    s->mirror->job = job;
-    s->mirror->progress_ms = s->now_ms;
-    mirror_thread_run(&s->mirror->thread);
-}
-
-/* ---- opening ---- */
-
-static int await_job(struct space *s, enum job job, struct dsdn_error *error)
-{
-    const struct mirror_options *o = s->options.mirror;
-    struct mirror *m = s->mirror;
-    start_job(s, job);
-    for (int silent_s = 0; !mirror_thread_wait(&m->thread, 1);) {
-        silent_s = has_progressed(m) ? 0 : silent_s + 1;
-        if (silent_s == HUNG_S) return fail_hung(error);
-        if (o->opening) o->opening(o->self);
-    }
-    m->job = JOB_NONE;
-    *error = m->result;
-    return error->code;
+    return !is_copy_of_spool(c) &&
+           (c->found.transactions || (c->space->journal.live_bytes && continues_spool(c)));
 }
 
 /* The journal comes last, so a replay that is interrupted is repeated. */
-static int replay(struct space *s, struct dsdn_error *error)
+static int replay(struct contents *c, struct dsdn_error *error)
 {
-    struct mirror *m = s->mirror;
-    if (!s->options.mirror->replay || !continues_spool(s)) return fail_newer(s, error);
-    int rc = await_job(s, JOB_REPLAY, error);
+    struct space *s = c->space;
+    if (!continues_spool(c))
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "it and the spool have writes of different gateways; to keep both, run without --mirror until "
+            "`dsdn bucket flush` succeeds, move %.100s away, and start with --take-over and --mirror",
+            s->options.dir);
+    if (!s->options.mirror->replay)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "it is newer than the spool, and may have writes that the network lacks; start with "
+                         "--take-over to replay it");
+    int rc = restore_packs(c, true, error);
     if (rc) return rc;
-    m->status.replayed = m->dir.found.transactions;
-    rc = journal_replace(s, &m->update.records, error);
-    m->start_serial = s->serial;
-    return rc;
+    s->mirror->status.replayed = c->found.transactions;
+    return journal_replace(s, &c->records, error);
 }
+
+/* ---- opening ---- */
 
 static bool can_start_without(const struct space *s, int code)
 {
@@ -191,221 +236,75 @@ static bool can_start_without(const struct space *s, int code)
     return !is_misplaced && s->serial && !s->options.mirror->replay;
 }
 
-static int attach(struct space *s, struct dsdn_error *error)
+/* A takeover without the writes that were asked for would lose them, and a missing mount looks like this. */
+static int check_absent(const struct mirror_options *o, int failure, struct dsdn_error *error)
 {
-    struct mirror *m = s->mirror;
-    int rc = await_job(s, s->options.mirror->replay ? JOB_OPEN_TO_REPLAY : JOB_OPEN, error);
-    if (rc) return can_start_without(s, note_trouble(m, error)) ? DSDN_OK : rc;
-    m->status.was_empty = m->dir.created;
-    m->status.weakness = m->dir.weakness;
-    m->ours = true;
-    if (is_newer_than_spool(s)) return replay(s, error);
-    return s->journal.live_bytes && is_copy_of_spool(s) ? await_job(s, JOB_REFILL, error) : DSDN_OK;
+    if (failure != ENOENT) return dsdn_fail_errno(error, failure, "cannot open it");
+    if (!o->replay || access(path_in(o->dir, RECOVERED, "").text, F_OK) == 0) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "it has no journal; check the path and the mount, or leave out --mirror if the previous "
+                     "gateway had none or was newer than 0.5.0");
+}
+
+static int recover(struct contents *c, bool *is_optional, struct dsdn_error *error)
+{
+    struct space *s = c->space;
+    const struct path journal = path_in(s->options.mirror->dir, "journal", "");
+    const bool exists = access(journal.text, F_OK) == 0;
+    int rc = exists ? read_journal(c, journal.text, error) : check_absent(s->options.mirror, errno, error);
+    *is_optional = rc && can_start_without(s, rc);
+    if (rc || !exists) return rc;
+    if (is_newer_than_spool(c))
+        rc = replay(c, error);
+    else if (s->journal.live_bytes && is_copy_of_spool(c))
+        rc = restore_packs(c, false, error);
+    s->mirror->serial = s->serial;
+    s->mirror->status.is_needed = true;
+    return rc;
 }
 
 int spool_mirror_open(struct space *s, struct dsdn_error *error)
 {
-    static const char purpose[] = "DSDN-mirror-v1";
     const struct mirror_options *o = s->options.mirror;
     struct dsdn_error why = DSDN_ERROR_INIT;
+    struct contents contents = {.space = s};
+    bool is_optional;
     if (!o || !space_writes(s)) return DSDN_OK;
-    if (strlen(o->dir) >= MIRROR_DIR_CAP || strlen(s->options.dir) >= MIRROR_DIR_CAP)
+    if (strlen(o->dir) >= DIR_CAP || strlen(s->options.dir) >= DIR_CAP)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the mirror or of the spool is too long");
-    struct mirror *m = s->mirror = calloc(1, sizeof *m);
-    if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the mirror");
-    m->thread = (struct mirror_thread){
-        .run = run_job, .release = release, .self = m, .wake = o->wake, .waker = o->self};
-    m->dir.io = o->io;
-    m->dir.spool_io = s->options.io;
-    m->dir.any_device = o->any_device;
-    (void)snprintf(m->dir.path, sizeof m->dir.path, "%s", o->dir);
-    (void)snprintf(m->dir.spool, sizeof m->dir.spool, "%s", s->options.dir);
-    memcpy(m->dir.genesis, s->options.genesis, 32);
-    (void)crypto_generichash(m->dir.key, 32, (const uint8_t *)purpose, strlen(purpose),
-                             s->options.key->secret, 32);
-    m->start_serial = s->serial;
-    reset(&m->queue);
-    reset(&m->update.records);
-    if (!mirror_thread_start(&m->thread, &why) && !attach(s, &why)) return DSDN_OK;
-    int rc = note_trouble(m, &why);
-    if (error) *error = m->status.trouble;
-    return rc;
+    if (!(s->mirror = calloc(1, sizeof *s->mirror)))
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the mirror");
+    dsdn_text_init(&contents.records, SIZE_MAX / 2, 0);
+    int rc = recover(&contents, &is_optional, &why);
+    dsdn_text_free(&contents.records);
+    free(contents.packs);
+    if (!rc) return DSDN_OK;
+    struct dsdn_error *trouble = &s->mirror->status.trouble;
+    dsdn_fail(trouble, rc, "the mirror %.100s: %s", o->dir, why.message);
+    if (rc == DSDN_E_CHECKSUM) dsdn_error_at(trouble, why.file, why.offset);
+    if (error && !is_optional) *error = *trouble;
+    return is_optional ? DSDN_OK : rc;
 }
 
 void spool_mirror_close(struct space *s)
 {
-    if (!s->mirror) return;
-    s->mirror->dir.cancelled = true;
-    mirror_thread_end(&s->mirror->thread);
-    s->mirror = NULL;
-}
-
-/* ---- updates ---- */
-
-void mirror_add(struct space *s, const struct dsdn_text *records)
-{
-    struct mirror *m = s->mirror;
-    if (!m || !m->continuous || !records->len) return;
-    bool has_room = m->queue.len < QUEUE_MAX;
-    if (has_room) dsdn_text_put(&m->queue, records->bytes, records->len);
-    m->continuous = has_room && !m->queue.failed;
-    if (!m->continuous) reset(&m->queue);
-}
-
-static bool list_packs(const struct packs *packs, struct mirror_packs *list)
-{
-    char path[PATH_MAX];
-    list->cnt = 0;
-    for (const struct spooled *p = TAILQ_FIRST(&packs->all); p; p = TAILQ_NEXT(p, of_all)) {
-        pack_path(packs, p->pack, PACK_SPOOLED, 0, 0, path);
-        if (!mirror_packs_add(list, strrchr(path, '/') + 1, p->size)) return false;
-    }
-    return true;
-}
-
-static bool needs_rewrite(const struct space *s)
-{
-    const struct mirror *m = s->mirror;
-    return !m->continuous || (m->keeps_names && !s->journal.live_bytes) ||
-           dsdn_journal_bytes(m->dir.journal) > 2 * (m->rewritten_bytes + s->journal.live_bytes) + SLACK;
-}
-
-/* No later transaction has been acknowledged at BUCKET_MIRROR. */
-static uint64_t promised(const struct mirror *m)
-{
-    return m->durable > m->start_serial ? m->durable : m->start_serial;
-}
-
-/* Otherwise a pack that has left the spool may be in a volume that only the next records name. */
-static bool is_promised_published(const struct space *s)
-{
-    for (const struct bucket *b = s->buckets; b; b = b->next) {
-        const struct transaction *oldest = b->known ? b->unpublished : b->first;
-        if (oldest && oldest->header.serial <= promised(s->mirror)) return false;
-    }
-    return true;
-}
-
-/* False: no memory. */
-static bool prepare_update(struct space *s)
-{
-    struct mirror *m = s->mirror;
-    struct mirror_update *u = &m->update;
-    u->whole = needs_rewrite(s);
-    u->drops_first = is_promised_published(s);
-    reset(&u->records);
-    if (!u->whole && m->queue.len) dsdn_text_put(&u->records, m->queue.bytes, m->queue.len);
-    m->keeps_names = u->whole ? s->journal.live_bytes > 0 : m->keeps_names || m->queue.len;
-    reset(&m->queue);
-    m->continuous = true;
-    m->update_serial = s->journal.durable;
-    m->update_spool_bytes = s->packs->status.spool_bytes;
-    if (u->whole && !journal_copy_durable(s, s->journal.durable > m->start_serial, &u->records)) return false;
-    return !u->records.failed && list_packs(s->packs, &u->packs);
-}
-
-static bool is_update_due(const struct space *s)
-{
-    const struct mirror *m = s->mirror;
-    return !m->continuous || m->queue.len || s->now_ms >= m->next_ms ||
-           llabs((long long)(s->packs->status.spool_bytes - m->update_spool_bytes)) >= AHEAD_BYTES;
-}
-
-static void give_up(struct space *s, const struct dsdn_error *why)
-{
-    struct mirror *m = s->mirror;
-    (void)note_trouble(m, why);
-    m->ours = m->continuous = false;
-    m->next_ms = s->now_ms + RETRY_MS;
-    reset(&m->queue);
-    s->changed = true;
-}
-
-static void start_next(struct space *s)
-{
-    struct mirror *m = s->mirror;
-    if (m->ours ? !is_update_due(s) : s->now_ms < m->next_ms) return;
-    if (!m->behind) m->behind_ms = s->now_ms;
-    m->behind = true;
-    if (!m->ours || prepare_update(s)) {
-        start_job(s, m->ours ? JOB_UPDATE : JOB_OPEN);
-        return;
-    }
-    dsdn_fail(&m->result, DSDN_E_NO_MEMORY, "out of memory");
-    give_up(s, &m->result);
-}
-
-static int end_update(struct space *s, struct dsdn_error *error)
-{
-    struct mirror *m = s->mirror;
-    struct pack_found missing;
-    if (pack_name_parse(m->update.missing, true, &missing)) {
-        m->continuous = false;
-        return spooled_find(s->packs, &missing.bucket, missing.id)
-                   ? dsdn_fail(error, DSDN_E_IO, "a pack is missing from the spool")
-                   : DSDN_OK;
-    }
-    s->changed |= m->durable != m->update_serial;
-    m->durable = m->update_serial;
-    m->behind = false;
-    m->next_ms = s->now_ms + LOOK_MS;
-    m->status.trouble.code = DSDN_OK;
-    m->status.bytes = dsdn_journal_bytes(m->dir.journal);
-    if (m->update.whole) m->rewritten_bytes = m->status.bytes;
-    for (size_t i = 0; i < m->dir.packs.cnt; i++) m->status.bytes += m->dir.packs.items[i].len;
-    return DSDN_OK;
-}
-
-static int end_open(struct space *s, struct dsdn_error *error)
-{
-    s->mirror->ours = !is_newer_than_spool(s);
-    return s->mirror->ours ? DSDN_OK : fail_newer(s, error);
-}
-
-static void poll_job(struct space *s)
-{
-    struct mirror *m = s->mirror;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    if (mirror_thread_wait(&m->thread, 0)) {
-        if (m->result.code || (m->job == JOB_UPDATE ? end_update : end_open)(s, &m->result))
-            give_up(s, &m->result);
-        m->job = JOB_NONE;
-        reset(&m->update.records);
-    } else if (has_progressed(m)) {
-        m->progress_ms = s->now_ms;
-    } else if (s->now_ms - m->progress_ms >= HUNG_S * UINT64_C(1000) && !m->status.trouble.code) {
-        (void)fail_hung(&why);
-        (void)note_trouble(m, &why);
-    }
+    free(s->mirror);
+    s->mirror = nullptr;
 }
 
 void mirror_step(struct space *s)
 {
     struct mirror *m = s->mirror;
-    if (!m) return;
-    bool was_late = m->status.lag_ms >= LATE_MS;
-    if (m->job) poll_job(s);
-    if (!m->job) start_next(s);
-    s->changed |= m->job && !m->thread.started;
-    m->status.lag_ms = m->behind ? s->now_ms - m->behind_ms : 0;
-    s->changed |= !was_late && m->status.lag_ms >= LATE_MS;
-    /* What was acknowledged may now be on one disk only, so it does not wait for the usual commit. */
-    for (struct bucket *b = s->buckets; b && m->status.trouble.code; b = b->next)
-        if (b->wanted < promised(m)) b->wanted = promised(m);
-}
-
-/* ---- status ---- */
-
-bool mirror_has(const struct space *s, uint64_t serial)
-{
-    return s->mirror && !s->mirror->status.trouble.code && serial <= s->mirror->durable;
-}
-
-enum bucket_level mirror_level(const struct space *s, uint64_t serial)
-{
-    const struct mirror *m = s->mirror;
-    bool keeps_up = m && !m->status.trouble.code && m->status.lag_ms < LATE_MS;
-    return keeps_up || mirror_has(s, serial) ? BUCKET_MIRROR : BUCKET_LOG;
+    const struct space_options *o = &s->options;
+    if (!m || !m->status.is_needed) return;
+    int rc = space_reached(s, nullptr, m->serial, BUCKET_LOG, nullptr);
+    if (rc && rc != DSDN_E_EXISTS) return;
+    m->status.is_needed = false;
+    const struct path journal = path_in(o->mirror->dir, "journal", "");
+    if (o->io->rename(o->io->self, journal.text, path_in(o->mirror->dir, RECOVERED, "").text) != 0)
+        dsdn_fail_errno(&m->status.trouble, errno, "cannot rename %.200s", journal.text);
+    else
+        (void)dsdn_io_sync_parent(o->io, journal.text, &m->status.trouble);
 }
 
 void mirror_status(const struct space *s, struct mirror_status *status)

@@ -107,6 +107,8 @@ uint32_t packs_undeclared(struct packs *packs, const struct bucket_id *bucket, s
 /* packs_stored: 0 if a head may name the pack: it is stored, or it is not in the spool and the log has it.  AGAIN, with what it waits
  * for.  INCOMPLETE: it is gone. */
 int packs_stored(struct packs *packs, const struct bucket_id *bucket, uint64_t id, struct dsdn_error *error);
+/* True if the spool has the pack, and the log shows all its copies.  Unlike packs_stored, it hurries nothing. */
+bool packs_is_stored(const struct packs *packs, const struct bucket_id *bucket, uint64_t id);
 /* True if the spool has the pack, and the log shows more than half of its copies but not all. */
 bool packs_mostly_stored(const struct packs *packs, const struct bucket_id *bucket, uint64_t id);
 /* packs_discard removes a pack from the disk, whatever its state. */

@@ -458,6 +458,12 @@ int packs_stored(struct packs *p, const struct bucket_id *bucket, uint64_t id, s
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "neither the spool nor the log has pack %016" PRIx64, id);
 }
 
+bool packs_is_stored(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
+{
+    const struct spooled *s = spooled_find(p, bucket, id);
+    return s && s->state == SPOOLED_STORED;
+}
+
 bool packs_mostly_stored(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
 {
     const struct spooled *s = spooled_find(p, bucket, id);

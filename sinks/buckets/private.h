@@ -4,7 +4,7 @@
  *     write.c     adds transactions                            build.c     makes a commit from transactions
  *     read.c      looks up and lists                           publish.c   decides when, and submits packs and heads
  *     history.c   earlier commits and snapshots                owed.c      packs that the head is ahead of
- *     upkeep_private.h and versions_private.h list the files of upkeep and of versions
+ *     upkeep_private.h, versions_private.h and tails_private.h list the files of upkeep, of versions and of tails
  *
  * A transaction is unpublished, then published, and is freed once that is settled.  A rollback makes it unpublished again.  Which it is
  * follows from the head alone: each commit says how far it has the transactions of each origin.
@@ -101,6 +101,19 @@ struct merging {
     bool full_failed;          /* a round that only merges does not clear that failure */
 };
 
+/* The tails of a bucket (tails_private.h). */
+struct tailing {
+    struct own_tail *tails[2]; /* of this run, older first; the second replaces the first */
+    struct tail_recovery *recovery; /* of the tail of another run */
+    struct bucket_tail seen;   /* that the head named at the last look */
+    bool is_wanted;            /* somebody has asked for BUCKET_NODES */
+    bool has_written;          /* this run has changed a key */
+    bool has_read;             /* this run has read the tail of another */
+    uint64_t retry_ms;         /* no tail is begun before then */
+    uint64_t fenced;           /* no transaction up to this serial is confirmed */
+    uint64_t adopted;          /* the serial of the last unpublished transaction from another run's tail, or 0 */
+};
+
 enum merge_slot { MERGE_UPKEEP, MERGE_GATHERING, MERGE_SLOTS };
 
 struct bucket {
@@ -139,6 +152,7 @@ struct bucket {
     size_t owed_cnt, owed_cap;
 
     struct sealing sealing;
+    struct tailing tailing;
     const uint8_t *const *own_blocks; /* of a recovered state: a span of its runs or its map names one by `pack` */
 
     LIST_HEAD(, transaction) moves; /* its transactions that change the map, newest first */
@@ -185,6 +199,8 @@ struct space {
     uint64_t configured; /* the highest among its buckets */
     struct journal journal;
     struct mirror *mirror;  /* NULL: there is none */
+    uint32_t tail_readers;  /* that are open */
+    uint64_t recovered;     /* transactions that this run has taken from the tails of others */
     struct bucket *buckets; /* the most recently used first */
     bool listed;            /* every head of ours is among them, as of `listed_stamp` */
     uint64_t listed_stamp;
@@ -272,7 +288,12 @@ int write_begin_moves(struct bucket *b, struct dsdn_error *error);
 int write_moves(struct bucket *b, struct dsdn_view moves, uint64_t *serial, struct dsdn_error *error);
 /* Lifecycle rules count by the log's time, so a slow clock does not make an entry older. */
 uint64_t write_time(const struct bucket *b);
-/* LOCKED: the bucket names another writer. */
+/* write_tail replaces the bucket's tail with one at that place, or with NULL with none. */
+int write_tail(struct bucket *b, const struct tail_place *place, uint64_t *serial, struct dsdn_error *error);
+/* write_adopted repeats a transaction from the tail of another run, whoever the writer is and however full the spool. */
+int write_adopted(struct bucket *b, const struct transaction *source, struct dsdn_error *error);
+bool space_names_other_writer(const struct space *s, const struct bucket_settings *settings);
+/* LOCKED: the bucket names another writer, or one has fenced our tail. */
 int bucket_check_writer(const struct bucket *b, struct dsdn_error *error);
 /* bucket_convert sees to it that a commit follows, for a bucket of format 1 that nobody writes to. */
 int bucket_convert(struct bucket *b, struct dsdn_error *error);

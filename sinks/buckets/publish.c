@@ -3,7 +3,6 @@
  * Everything follows from the state of the log: a transaction that is lost, overtaken or rolled back is simply made again. */
 #include "sinks/buckets/map_private.h"
 #include "sinks/buckets/mirror.h"
-#include "sinks/buckets/tier.h"
 
 enum {
     QUIET_MS = 1000,
@@ -26,7 +25,7 @@ static bool is_due(struct bucket *b, bool crowded, uint64_t *limit)
     const struct space *s = b->space;
     uint64_t every = s->options.commit_every_ms, now = s->now_ms;
     if (now < b->paused_ms) return false;
-    if (crowded || b->wanted >= b->unpublished->header.serial || bucket_tier_commit_due(b)) return true;
+    if (crowded || b->wanted >= b->unpublished->header.serial) return true;
     enum fill_advice advice = fill_advise(b, limit);
     if (advice != FILL_USUAL) return advice == FILL_COMMIT;
     bool is_old = now - b->oldest_ms >= every;

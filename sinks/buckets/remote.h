@@ -158,9 +158,11 @@ struct remote_change {
 enum { REMOTE_CHANGES_MAX = 64 };
 
 struct bucket_settings;
+struct tail_network;
 
 struct bucket_remote {
     void *self;
+    const struct tail_network *tails; /* for sinks/tails/tail.h; NULL if the remote has no key */
     void (*log)(void *self, struct remote_log *log);
     /* The log's time at the newest settled batch, or an earlier one.  It may read the disk. */
     uint64_t (*settled_ms)(void *self);

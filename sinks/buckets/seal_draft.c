@@ -68,6 +68,7 @@ struct seal_draft *draft_new(struct bucket *b, const struct bucket_commit *commi
     if (!d->work) return free(d), NULL;
     d->commit.map_cnt = d->commit.progress_cnt = d->commit.settings.reader_cnt = 0;
     d->commit.settings.format1 = false;
+    d->commit.settings.tail = (struct bucket_tail){};
     d->work->copies = bucket_copies(&b->settings);
     return d;
 }

@@ -3,6 +3,7 @@
 #include "sinks/buckets/mirror.h"
 #include "sinks/buckets/map_private.h"
 #include "sinks/buckets/retain.h"
+#include "sinks/buckets/tails_private.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -36,6 +37,7 @@ bool space_has_origin(const struct space *s, uint64_t origin)
 static void free_bucket(struct bucket *b)
 {
     seal_free(b);
+    tails_free(b);
     attempt_end(b);
     bucket_forget(b, UINT64_MAX);
     free(b->leftovers.ids);
@@ -119,7 +121,7 @@ static int use(struct bucket *b, struct bucket **bucket, struct dsdn_error *erro
 {
     if (!b) return fail_memory(error);
     int rc = bucket_follow(b, error);
-    if (rc) return rc;
+    if (rc || (rc = tails_check_recovered(b, error))) return rc;
     if (!is_visible(b)) return fail_no_bucket(error);
     b->users++;
     *bucket = b;
@@ -260,7 +262,7 @@ int space_open(const struct space_options *options, struct space **space, struct
     *o = *options;
     if (!o->cache_max) o->cache_max = UINT64_C(1) << 30;
     if (!o->memory_max) o->memory_max = 64 << 20;
-    if (!o->commit_every_ms) o->commit_every_ms = o->mirror ? 600000 : 60000;
+    if (!o->commit_every_ms) o->commit_every_ms = 60000;
     if (!o->key) o->dir = NULL;
     randombytes_buf(s->origins, sizeof *s->origins);
     s->origins[0] |= 1; /* 0 stands for no entry */
@@ -319,6 +321,7 @@ bool space_step(struct space *s, uint64_t now_ms, uint64_t time_ms)
     s->time_ms = time_ms;
     s->changed |= packs_step(s->packs, now_ms) || log.stamp != s->stamp;
     s->stamp = log.stamp;
+    if (space_writes(s)) tails_step(s); /* first, so that the nodes and the disk sync at the same time */
     journal_step(s);
     mirror_step(s);
     if (space_writes(s)) fill_size_spool(s);

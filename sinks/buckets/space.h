@@ -30,13 +30,15 @@ struct space_options {
     const struct dsdn_sign_key *key;    /* of the space; NULL: it only reads the buckets of others */
     const struct dsdn_sign_key *reader; /* opens buckets that others have shared; NULL: only public ones */
     const char *dir;                    /* for the journal, the spool and the cache; NULL: it only reads, and uses no disk */
-    const struct mirror_options *mirror; /* a second spool (mirror.h); NULL: none */
+    const struct mirror_options *mirror; /* of release 0.5.0 or earlier, to recover (mirror.h); NULL: none */
     bool read_only;                     /* it shows what `dir` holds now, takes no lock, and writes nothing */
     bool nodes_only;                    /* with read_only: no pack is read from `dir` */
     bool with_deleted;                  /* our deleted buckets are found and listed while they have a history */
     bool public_network;                /* it is not a development network */
     struct bucket_writer writer;        /* who we are: a bucket that names another writer is not written to */
     bool claims;                        /* a bucket that is written to and names no writer gets our name */
+    bool exclusive;                     /* our writes lose if the bucket has another writer by the time of their commit */
+    bool accepts_loss;                  /* a takeover goes on even if too few nodes have the previous writer's tail (tails.h) */
     bool flushes;                       /* the caller asks for BUCKET_LOG when it is done, so commits wait for full volumes */
     uint64_t spool_max;                 /* bytes; 0: 12 GiB, or less on a small disk */
     uint64_t cache_max;                 /* bytes on disk; 0: 1 GiB */
@@ -95,7 +97,7 @@ enum bucket_setting {
     BUCKET_SET_ENC = 2,     /* another cipher for new data */
     BUCKET_SET_COPIES = 4,
     BUCKET_SET_KEEP = 8,
-    BUCKET_SET_WRITER = 16,     /* alone, it is allowed to anyone: a takeover */
+    BUCKET_SET_WRITER = 16,     /* alone, it is allowed to anyone: a takeover, which first recovers the tail.  IO: it cannot */
     BUCKET_ADD_READERS = 32,    /* those of settings->readers */
     BUCKET_REMOVE_READERS = 64, /* likewise */
     BUCKET_SET_ERASURE = 1024,  /* this and the following read settings->features */
@@ -139,6 +141,7 @@ enum bucket_flag {
     BUCKET_MERGE_ALL = 4,    /* its commit writes the whole index again, as one run.  It may have no changes */
     BUCKET_FORGET = 8,       /* with BUCKET_MERGE_ALL or a deletion: no earlier commit is kept, except by snapshots */
     BUCKET_SNAPSHOT = 16,    /* its entries are made to name the commit before theirs (history.h) */
+    BUCKET_PART = 32,        /* it belongs to an upload that a later write completes, so the tail does not get it */
 };
 
 /* bucket_write makes all changes, to different keys, as one transaction.  *serial (which may be NULL) is for space_reached.
@@ -155,7 +158,7 @@ int bucket_writable(struct bucket *bucket, uint64_t bytes, struct dsdn_error *er
 
 enum bucket_level {
     BUCKET_SPOOL, /* synced to the local disk */
-    BUCKET_MIRROR, /* and to the mirror.  Without a working one, this is BUCKET_LOG */
+    BUCKET_NODES, /* and on two nodes that the log names.  Only bucket_confirm (tails.h) tells it from BUCKET_LOG */
     BUCKET_LOG,   /* under a head in the log, with all copies stored.  Asking for it makes the commit due at once */
     BUCKET_SEALED, /* likewise, and the log holds all their locks in COMPLIANCE mode.  Asking for it makes the seal due */
 };

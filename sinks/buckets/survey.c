@@ -1,7 +1,10 @@
 /* survey.c: marks the packs that the head, the kept commits and the snapshots need.
  *
  * All that a commit changes is in its newest run, where nothing is hidden.  So the oldest kept commit is read whole, and of each later
- * one only that run. */
+ * one only that run.
+ *
+ * A reader of another's bucket can open only the commits that were made while it was shared.  The others are passed over, and the
+ * commit after each of them counts as an oldest one. */
 #include "sinks/buckets/upkeep_private.h"
 
 #include "log/array.h"
@@ -133,7 +136,7 @@ static void walk_begin(struct bucket_survey *v, const uint8_t root[32], uint64_t
     w->generation = generation;
     w->mark = mark;
     w->whole = whole;
-    w->loaded = false;
+    w->loaded = w->is_unshared = false;
     v->walking = true;
 }
 
@@ -184,6 +187,7 @@ static int walk_load(struct bucket_survey *v, struct dsdn_error *error)
     struct walk *w = &v->walk;
     const struct run_source source = bucket_source(v->bucket);
     int rc = bucket_load_commit(v->bucket, w->root, &w->commit, error);
+    w->is_unshared = rc == DSDN_E_NOT_FOUND && !v->bucket->ours;
     if (rc) return rc;
     if (w->commit.generation != w->generation) return dsdn_fail(error, DSDN_E_MALFORMED, "it says that it is commit %" PRIu64, w->commit.generation);
     w->next_run = w->whole || !w->commit.run_cnt ? 0 : w->commit.run_cnt - 1;
@@ -278,15 +282,31 @@ static void prefetch_commit(const struct bucket_survey *v, const struct bucket_p
     if (len) bucket_prefetch(v->bucket, (struct bucket_span){p->id, p->size - len, len});
 }
 
+/* The caller advances v->next, so two steps back lead to the commit that was marked last. */
+static int pass_unshared(struct bucket_survey *v, size_t *work)
+{
+    walk_end(v);
+    *work += 64;
+    v->repeats = v->lacks_older_runs;
+    if (v->repeats)
+        v->next -= 2;
+    else
+        v->unshared_commits++;
+    return DSDN_OK;
+}
+
 static int mark_commit(struct bucket_survey *v, size_t *work, struct dsdn_error *error)
 {
     const struct bucket_history *h = &v->history;
     size_t at = h->commit_cnt - 1 - v->next;
     if (!v->walking) {
-        walk_begin(v, h->commits[at].root, h->commits[at].generation, v->next ? MARK_HISTORY : MARK_HEAD, !v->next || !at);
+        walk_begin(v, h->commits[at].root, h->commits[at].generation, v->next ? MARK_HISTORY : MARK_HEAD, !v->next || !at || v->repeats);
         for (size_t i = 1; i <= COMMITS_AHEAD && i <= at; i++) prefetch_commit(v, &h->commits[at - i]);
     }
     int rc = walk_on(v, work, error);
+    if (v->walk.is_unshared && v->next) return pass_unshared(v, work);
+    if (!rc) v->lacks_older_runs = !v->walk.whole;
+    if (!rc) v->repeats = false;
     if (!rc && at && !dsdn_equal32(v->walk.commit.previous, h->commits[at - 1].root))
         rc = dsdn_fail(error, DSDN_E_CHECKSUM, "it does not name the commit that the history lists before it");
     if (rc && rc != DSDN_E_AGAIN && v->next && v->lenient) {
@@ -297,6 +317,17 @@ static int mark_commit(struct bucket_survey *v, size_t *work, struct dsdn_error 
     if (rc || v->next) return rc;
     dsdn_hash_table_free(&v->seen);
     if (v->shared_cnt) qsort(v->shared, v->shared_cnt, sizeof *v->shared, compare_shared);
+    return DSDN_OK;
+}
+
+static int mark_snapshot(struct bucket_survey *v, const struct bucket_snapshot *s, size_t *work, struct dsdn_error *error)
+{
+    if (!v->walking) walk_begin(v, s->commit.root, s->commit.generation, MARK_SNAPSHOT, true);
+    int rc = walk_on(v, work, error);
+    if (!v->walk.is_unshared) return rc;
+    walk_end(v);
+    *work += 64;
+    v->unshared_snapshots++;
     return DSDN_OK;
 }
 
@@ -316,8 +347,7 @@ int survey_step(struct bucket_survey *v, struct dsdn_error *error)
     for (size_t work = 0; v->next < h->commit_cnt + h->snapshot_cnt; v->next++) {
         const struct bucket_snapshot *s = v->next < h->commit_cnt ? NULL : &h->snapshots[v->next - h->commit_cnt];
         if (work >= UPKEEP_STEP_ENTRIES) return space_yield(v->bucket->space, "reading the history of the bucket", error);
-        if (s && !v->walking) walk_begin(v, s->commit.root, s->commit.generation, MARK_SNAPSHOT, true);
-        if ((rc = s ? walk_on(v, &work, error) : mark_commit(v, &work, error))) return name_failure(rc, s ? s->name : NULL, v->walk.generation, error);
+        if ((rc = s ? mark_snapshot(v, s, &work, error) : mark_commit(v, &work, error))) return name_failure(rc, s ? s->name : NULL, v->walk.generation, error);
     }
     return DSDN_OK;
 }

@@ -72,8 +72,8 @@ static void count_volume(const struct bucket_survey *v, const struct surveyed_vo
 static void add_up(const struct bucket_survey *v, struct bucket_usage *usage)
 {
     *usage = (struct bucket_usage){.generation = v->generation,
-                                   .commits = v->history.commit_cnt,
-                                   .snapshots = v->history.snapshot_cnt,
+                                   .commits = v->history.commit_cnt - v->unshared_commits,
+                                   .snapshots = v->history.snapshot_cnt - v->unshared_snapshots,
                                    .objects = v->objects,
                                    .object_bytes = v->object_bytes,
                                    .versions = v->versions,

@@ -1,10 +1,5 @@
 #include "sinks/buckets/tier.h"
 
-#include "roles/amount.h"
-#include "sinks/buckets/private.h"
-
-enum { COMMIT_SHARE = 5, WAIT_SHARE = 2 }; /* of the RPO */
-
 uint32_t bucket_holders(const struct bucket_settings *settings)
 {
     const struct bucket_erasure code = settings->features.erasure;
@@ -29,26 +24,4 @@ int bucket_tier_complete(const struct bucket_settings *now, unsigned *which, str
         f->tier && f->tier != now->features.tier && !f->erasure.data ? tier_copies(f->tier) : now->copies;
     if (change->copies != now->copies) *which |= BUCKET_SET_COPIES;
     return bucket_tier_check(change, error);
-}
-
-/* The time of day covers a restart, and the monotonic clock a step of that time. */
-static uint64_t oldest_write_age(const struct bucket *b)
-{
-    if (!b->unpublished) return 0;
-    uint64_t by_date = dsdn_capped_sub(b->space->time_ms, b->unpublished->header.time_ms);
-    uint64_t by_ticks = dsdn_capped_sub(b->space->now_ms, b->oldest_ms);
-    return by_date > by_ticks ? by_date : by_ticks;
-}
-
-/* A command acknowledges nothing before its end.  With an RPO of 0, each write asks for its own commit. */
-bool bucket_tier_commit_due(const struct bucket *b)
-{
-    uint64_t rpo_ms = tier_terms[b->settings.features.tier].rpo_ms;
-    return rpo_ms && !b->space->options.flushes && oldest_write_age(b) >= rpo_ms / COMMIT_SHARE;
-}
-
-bool bucket_tier_needs_log(const struct bucket *b)
-{
-    uint8_t tier = b->settings.features.tier;
-    return tier && oldest_write_age(b) >= tier_terms[tier].rpo_ms / WAIT_SHARE;
 }

@@ -1,5 +1,4 @@
-/* tier.h: what a service tier changes in a bucket: its redundancy, and when writes are committed and
- * acknowledged. */
+/* tier.h: what a service tier changes in a bucket: its redundancy. */
 #ifndef DSDN_SINKS_BUCKETS_TIER_H
 #define DSDN_SINKS_BUCKETS_TIER_H
 
@@ -15,11 +14,5 @@ int bucket_tier_check(const struct bucket_settings *settings, struct dsdn_error 
  * result.  A new tier sets the copies, unless the change does or the bucket has a code. */
 int bucket_tier_complete(const struct bucket_settings *now, unsigned *which, struct bucket_settings *change,
                          struct dsdn_error *error);
-
-/* bucket_tier_commit_due: the oldest write has used a fifth of the RPO, so nothing postpones its commit. */
-bool bucket_tier_commit_due(const struct bucket *bucket);
-/* bucket_tier_needs_log: it has used half, or the RPO is 0, so a further write is acknowledged only at
- * BUCKET_LOG. */
-bool bucket_tier_needs_log(const struct bucket *bucket);
 
 #endif

@@ -4,6 +4,7 @@
 #include "sinks/buckets/map_private.h"
 #include "sinks/files/format.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -12,14 +13,22 @@ enum {
     BASICS_LEN = 3,
     FORMAT2 = 0x80, /* added to the number of copies: the features follow the name.  Only stored records lack it */
     DETAILS_LEN = 8 + 8 + sizeof(struct bucket_writer) + 1,
+    TAIL_LEN = TAIL_ID_BYTES + sizeof(struct tail_place), /* the id that it expects, and the next place */
+    SOURCE_LEN = 8 + 8,
     CHANGE_MEMORY = 64, /* its node in the ordered map */
 };
 
 /* ---- settings ---- */
 
+static size_t tail_len(unsigned which)
+{
+    static_assert(sizeof(struct tail_place) == TAIL_ID_BYTES + 1 + (32 * TAIL_NODES));
+    return which & TRANSACTION_SETS_TAIL ? TAIL_LEN : 0;
+}
+
 static size_t settings_len(const struct bucket_settings *s, unsigned which)
 {
-    return BASICS_LEN + strlen(s->name) + BUCKET_FEATURES_LEN + (which ? DETAILS_LEN + 32 * s->reader_cnt : 0);
+    return BASICS_LEN + strlen(s->name) + BUCKET_FEATURES_LEN + (which ? DETAILS_LEN + 32 * s->reader_cnt : 0) + tail_len(which);
 }
 
 static uint8_t *write_settings(uint8_t *p, const struct bucket_settings *s, unsigned which)
@@ -36,7 +45,16 @@ static uint8_t *write_settings(uint8_t *p, const struct bucket_settings *s, unsi
     dsdn_store64(p + 8, s->keep_ms);
     p = mempcpy(p + 16, &s->writer, sizeof s->writer);
     *p++ = (uint8_t)s->reader_cnt;
-    return mempcpy(p, s->readers, 32 * (size_t)s->reader_cnt);
+    p = mempcpy(p, s->readers, 32 * (size_t)s->reader_cnt);
+    if (!tail_len(which)) return p;
+    memset(p, 0, TAIL_LEN);
+    memcpy(p, s->tail.place.id, TAIL_ID_BYTES);
+    return p + TAIL_LEN;
+}
+
+static const uint8_t *tail_bytes(const struct transaction *t)
+{
+    return t->settings.bytes + t->settings.len - TAIL_LEN;
 }
 
 static bool settings_valid(struct dsdn_view v, unsigned which)
@@ -50,7 +68,7 @@ static bool settings_valid(struct dsdn_view v, unsigned which)
     }
     if (!which) return v.len == len;
     len += DETAILS_LEN;
-    return v.len >= len && v.bytes[len - 1] <= BUCKET_READERS_MAX && !v.bytes[len - 2] && v.len == len + 32 * (size_t)v.bytes[len - 1];
+    return v.len >= len && v.bytes[len - 1] <= BUCKET_READERS_MAX && !v.bytes[len - 2] && v.len == len + 32 * (size_t)v.bytes[len - 1] + tail_len(which);
 }
 
 bool transaction_has_format_1(const struct transaction *t)
@@ -95,6 +113,23 @@ void transaction_set_features(unsigned which, const struct bucket_features *give
     if (f->volume_size > bucket_volume_size_max(f->erasure)) f->volume_size = bucket_volume_size_max(f->erasure);
 }
 
+bool transaction_knows_tail(const struct transaction *t, const struct bucket_settings *s)
+{
+    unsigned which = t->header.which;
+    if (!(which & TRANSACTION_SETS_TAIL)) return !(which & BUCKET_SET_WRITER) || !s->tail.origin;
+    struct bucket_settings given;
+    read_settings(t, &given);
+    bool is_writer = which & BUCKET_SET_WRITER || !memcmp(given.writer.id, s->writer.id, sizeof s->writer.id);
+    return is_writer && !memcmp(tail_bytes(t), s->tail.place.id, TAIL_ID_BYTES);
+}
+
+static struct bucket_tail next_tail(const struct transaction *t)
+{
+    struct bucket_tail next = {.origin = t->header.origin, .through = t->header.serial};
+    memcpy(&next.place, tail_bytes(t) + TAIL_ID_BYTES, sizeof next.place);
+    return next.place.node_cnt ? next : (struct bucket_tail){};
+}
+
 bool transaction_apply(const struct transaction *t, struct bucket_settings *s)
 {
     static const struct bucket_writer nobody;
@@ -102,15 +137,17 @@ bool transaction_apply(const struct transaction *t, struct bucket_settings *s)
     bool agrees = (t->settings.bytes[0] == DSDN_FILE_PLAIN) == (s->enc == DSDN_FILE_PLAIN);
     if (!s->deleted && !agrees && !(which & BUCKET_SET_DELETED)) return false;
     if (!s->deleted && !which) return true;
+    if (!transaction_knows_tail(t, s) && s->copies) return true;
 
     struct bucket_settings given;
     read_settings(t, &given);
     if (s->deleted || which & BUCKET_SET_DELETED) {
         *s = given;
-        s->deleted = which & BUCKET_SET_DELETED;
+        s->deleted = which & BUCKET_SET_DELETED || which == TRANSACTION_SETS_TAIL;
         s->writer = nobody;
         s->reader_cnt = 0;
     }
+    if (which & TRANSACTION_SETS_TAIL && transaction_knows_tail(t, s)) s->tail = next_tail(t);
     if (which & BUCKET_SET_ENC) s->enc = given.enc;
     if (which & BUCKET_SET_COPIES) s->copies = given.copies;
     transaction_set_features(which, &given.features, &s->features);
@@ -184,6 +221,14 @@ static bool parse(struct transaction *t)
         if (!read_role(p[0], &t->changes[i])) return false;
         if (h->flags & TRANSACTION_DATED && !t->changes[i].conditional) t->bucket_created_ms = dsdn_load64(p + 1);
         p += CHANGE_LEN + key_len + value_len;
+    }
+    t->source_origin = h->origin;
+    t->source_serial = h->serial;
+    if (h->flags & TRANSACTION_ADOPTED) {
+        if (end - p != SOURCE_LEN) return false;
+        t->source_origin = dsdn_load64(p);
+        t->source_serial = dsdn_load64(p + 8);
+        p = end;
     }
     if (!(h->flags & TRANSACTION_MOVES)) return p == end;
     t->moves = (struct dsdn_view){p, (size_t)(end - p)};
@@ -281,4 +326,36 @@ int transaction_new(const struct transaction_header *header, const struct bucket
     }
     free(t);
     return dsdn_fail(error, DSDN_E_USAGE, "a bucket needs 1 to 16 copies and a known cipher");
+}
+
+int transaction_new_tail(const struct transaction_header *header, const struct bucket_settings *settings, const struct tail_place *place,
+                         struct transaction **transaction, struct dsdn_error *error)
+{
+    assert(header->which & TRANSACTION_SETS_TAIL);
+    int rc = transaction_new(header, settings, NULL, 0, transaction, error);
+    if (!rc && place) memcpy((uint8_t *)tail_bytes(*transaction) + TAIL_ID_BYTES, place, sizeof *place);
+    return rc;
+}
+
+int transaction_adopt(const struct transaction_header *header, const struct transaction *source, struct transaction **transaction,
+                      struct dsdn_error *error)
+{
+    uint8_t *p;
+    struct transaction_header own = source->header;
+    own.origin = header->origin;
+    own.serial = header->serial;
+    own.base = header->base;
+    own.flags = (uint16_t)((own.flags & ~TRANSACTION_EXCLUSIVE) | TRANSACTION_ADOPTED);
+    struct transaction *t = allocate(source->record.len + SOURCE_LEN, source->cnt, &p);
+    if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a write to a bucket");
+    memcpy(p, source->record.bytes, source->record.len);
+    (void)write_header(p, &own, source->settings.len, source->cnt);
+    dsdn_store64(p + source->record.len, source->header.origin);
+    dsdn_store64(p + source->record.len + 8, source->header.serial);
+    if (parse(t)) {
+        *transaction = t;
+        return DSDN_OK;
+    }
+    free(t);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "a tail has a transaction that cannot be repeated");
 }

@@ -10,10 +10,13 @@ enum { TRANSACTION_MAX = 32 << 20 };
 enum {
     TRANSACTION_CREATES = 256,
     TRANSACTION_CLAIMS = 512, /* sets the writer if there is none */
+    TRANSACTION_SETS_TAIL = 0x8000, /* replaces the tail, if that is still the one that its writer saw */
 };
 
 /* More bits beside enum bucket_flag. */
 enum {
+    TRANSACTION_EXCLUSIVE = 0x400,  /* see space_options.exclusive */
+    TRANSACTION_ADOPTED = 0x800,    /* it repeats one from the tail of another run */
     TRANSACTION_MOVES = 0x1000,     /* it changes the map, and nothing else */
     TRANSACTION_DATED = 0x2000,     /* its unconditional changes record when the bucket was created */
     TRANSACTION_VERSIONED = 0x4000, /* its changes have roles */
@@ -65,6 +68,7 @@ struct transaction {
     struct transaction_header header;
     struct dsdn_view record, settings;
     struct dsdn_view moves; /* with TRANSACTION_MOVES; see map_moves.c */
+    uint64_t source_origin, source_serial; /* of the transaction that it repeats; otherwise its own */
     LIST_ENTRY(transaction) of_moves;
     struct transaction *next; /* of its bucket */
     uint64_t bucket_created_ms; /* as its writer saw it; 0: its record does not say */
@@ -82,6 +86,12 @@ struct transaction {
  * the bucket again.  USAGE, TOO_LARGE. */
 int transaction_new(const struct transaction_header *header, const struct bucket_settings *settings, const struct bucket_change *changes,
                     uint32_t cnt, struct transaction **transaction, struct dsdn_error *error);
+/* With TRANSACTION_SETS_TAIL, transaction_new removes the tail of `settings`.  This puts one at `place` in its stead, unless that is NULL. */
+int transaction_new_tail(const struct transaction_header *header, const struct bucket_settings *settings, const struct tail_place *place,
+                         struct transaction **transaction, struct dsdn_error *error);
+/* transaction_adopt repeats `source` with the origin, serial and base of `header`.  Its entries keep their versions. */
+int transaction_adopt(const struct transaction_header *header, const struct transaction *source, struct transaction **transaction,
+                      struct dsdn_error *error);
 /* transaction_set_roles gives each change of a new transaction its enum change_role. */
 void transaction_set_roles(struct transaction *transaction, const uint8_t *roles);
 int transaction_new_moves(const struct transaction_header *header, const struct bucket_settings *settings, struct dsdn_view moves,
@@ -92,6 +102,8 @@ int transaction_read(struct dsdn_view record, struct transaction **transaction, 
 /* transaction_apply changes the settings of a bucket, which are `deleted` if there is none.  Any transaction but a deletion creates the
  * bucket.  False: the transaction was made for a bucket of the other visibility, and nothing has changed. */
 bool transaction_apply(const struct transaction *transaction, struct bucket_settings *settings);
+/* False: it would replace the writer or the tail, but the bucket has a tail that it does not know.  It then changes neither. */
+bool transaction_knows_tail(const struct transaction *transaction, const struct bucket_settings *settings);
 /* transaction_set_features changes those that `which` names.  The result is valid even if another writer has changed the others. */
 void transaction_set_features(unsigned which, const struct bucket_features *given, struct bucket_features *features);
 /* An earlier release recorded it for a bucket of format 1. */

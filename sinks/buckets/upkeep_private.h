@@ -82,6 +82,7 @@ struct walk {
     uint64_t generation;
     bool whole;  /* otherwise only its newest run */
     bool loaded; /* `commit` is there */
+    bool is_unshared; /* it is intact, and has no lock for this reader */
     struct bucket_commit commit;
     uint32_t next_run; /* whose blocks are marked next */
     struct run_cursor *cursor;
@@ -124,6 +125,9 @@ struct bucket_survey {
 
     size_t next; /* of the commits, newest first, and then of the snapshots */
     bool walking;
+    bool lacks_older_runs; /* of the commit that was marked last */
+    bool repeats;          /* that commit is marked again, whole */
+    uint64_t unshared_commits, unshared_snapshots;
     struct walk walk;
     uint8_t root[32], target[32]; /* the head up to which all is marked, and the one that survey_catch_up is working on */
     uint64_t generation, target_generation;

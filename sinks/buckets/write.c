@@ -5,7 +5,7 @@
 #include "sinks/buckets/packs_volumes.h"
 #include "sinks/buckets/tier.h"
 #include "sinks/buckets/versions_private.h"
-#include "sinks/buckets/mirror.h"
+#include "sinks/buckets/tails_private.h"
 #include "sinks/buckets/takeover.h"
 #include "sinks/files/format.h"
 
@@ -18,10 +18,15 @@ static int pass_on(const struct dsdn_error *why, struct dsdn_error *error)
     return why->code;
 }
 
-static bool has_writer(const struct bucket *b)
+static bool has_writer(const struct bucket_settings *settings)
 {
-    static const uint8_t none[sizeof b->settings.writer.id];
-    return memcmp(b->settings.writer.id, none, sizeof none) != 0;
+    static const uint8_t none[sizeof settings->writer.id];
+    return memcmp(settings->writer.id, none, sizeof none) != 0;
+}
+
+bool space_names_other_writer(const struct space *s, const struct bucket_settings *settings)
+{
+    return has_writer(settings) && memcmp(settings->writer.id, s->options.writer.id, sizeof settings->writer.id) != 0;
 }
 
 int space_check_protocol(const struct space *s, struct dsdn_error *error)
@@ -46,7 +51,7 @@ static int check_spool(struct bucket *b, struct dsdn_error *error)
 int bucket_check_writer(const struct bucket *b, struct dsdn_error *error)
 {
     const struct bucket_writer *writer = &b->settings.writer;
-    if (!has_writer(b) || !memcmp(writer->id, b->space->options.writer.id, sizeof writer->id)) return DSDN_OK;
+    if (!space_names_other_writer(b->space, &b->settings)) return tails_check_fence(b, error);
     return dsdn_fail(error, DSDN_E_LOCKED, "only the gateway on %s writes to bucket %s; write through it, or use `dsdn bucket take-over` or `dsdn-s3 --take-over`",
                      writer->name, b->settings.name);
 }
@@ -56,7 +61,9 @@ static int check_bucket(struct bucket *b, bool as_writer, struct dsdn_error *err
     int rc = check_spool(b, error);
     if (rc) return rc;
     if (b->settings.deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has been deleted");
-    return as_writer ? bucket_check_writer(b, error) : DSDN_OK;
+    if (!as_writer) return DSDN_OK;
+    rc = bucket_check_writer(b, error);
+    return rc ? rc : tails_check_recovered(b, error);
 }
 
 static int check_room(struct bucket *b, uint64_t bytes, const struct bucket_settings *settings, struct dsdn_error *error)
@@ -121,12 +128,32 @@ static int add(struct bucket *b, unsigned which, const struct bucket_settings *s
                uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
 {
     struct transaction *t;
+    if (b->space->options.exclusive && !(flags & (TRANSACTION_UPKEEP | TRANSACTION_AS_GUEST)) && !(which & BUCKET_SET_WRITER)) flags |= TRANSACTION_EXCLUSIVE;
+    if (which & BUCKET_SET_WRITER && settings->tail.origin) which |= TRANSACTION_SETS_TAIL;
     const struct transaction_header header = next_header(b, which, flags | TRANSACTION_DATED);
     int rc = transaction_new(&header, settings, changes, cnt, &t, error);
     if (rc) return rc;
     if (roles) transaction_set_roles(t, roles);
+    b->tailing.has_written |= cnt && !(flags & TRANSACTION_UPKEEP);
     t->bucket_created_ms = settings->created_ms;
     return enqueue(b, t, serial, error);
+}
+
+int write_tail(struct bucket *b, const struct tail_place *place, uint64_t *serial, struct dsdn_error *error)
+{
+    struct transaction *t;
+    const struct transaction_header header = next_header(b, TRANSACTION_SETS_TAIL, 0);
+    int rc = check_spool(b, error);
+    if (!rc) rc = transaction_new_tail(&header, &b->settings, place, &t, error);
+    return rc ? rc : enqueue(b, t, serial, error);
+}
+
+int write_adopted(struct bucket *b, const struct transaction *source, struct dsdn_error *error)
+{
+    struct transaction *t;
+    const struct transaction_header header = next_header(b, 0, 0);
+    int rc = transaction_adopt(&header, source, &t, error);
+    return rc ? rc : enqueue(b, t, NULL, error);
 }
 
 int write_begin_moves(struct bucket *b, struct dsdn_error *error)
@@ -145,7 +172,7 @@ int write_moves(struct bucket *b, struct dsdn_view moves, uint64_t *serial, stru
 
 static int claim(struct bucket *b, struct dsdn_error *error)
 {
-    if (!b->space->options.claims || has_writer(b)) return DSDN_OK;
+    if (!b->space->options.claims || has_writer(&b->settings)) return DSDN_OK;
     struct bucket_settings settings = b->settings;
     settings.writer = b->space->options.writer;
     return add(b, TRANSACTION_CLAIMS, &settings, NULL, NULL, 0, 0, NULL, error);
@@ -188,7 +215,7 @@ int bucket_write(struct bucket *b, const struct bucket_change *changes, uint32_t
 int bucket_take_over(struct bucket *b, const struct bucket_change *changes, uint32_t cnt, struct dsdn_error *error)
 {
     int rc = write_begin(b, true, TRANSACTION_AS_GUEST, error);
-    if (rc) return rc;
+    if (rc || (rc = tails_recover(b, error))) return rc;
     struct bucket_settings settings = b->settings;
     settings.reader_cnt = 0;
     settings.writer = b->space->options.writer;
@@ -213,6 +240,7 @@ int bucket_configure(struct bucket *b, unsigned which, const struct bucket_setti
 {
     int rc = check_bucket(b, which != BUCKET_SET_WRITER, error);
     if (!rc && which & BUCKET_SET_DELETED) rc = lock_check_unlocked(b, error);
+    if (!rc && which & BUCKET_SET_WRITER) rc = tails_recover(b, error);
     if (rc) return rc;
     struct bucket_settings settings = b->settings;
     settings.reader_cnt = 0;
@@ -297,10 +325,31 @@ static int check_published(struct bucket *b, uint64_t serial, struct dsdn_error 
     return dsdn_fail(error, DSDN_E_AGAIN, "%s", why->code ? why->message : "the commit is being written");
 }
 
+static int check_not_lost(const struct space *s, const struct bucket *bucket, uint64_t serial, struct dsdn_error *error)
+{
+    for (uint64_t i = 0; i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
+        if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
+    if (bucket && serial && serial <= s->lost_forgotten)
+        return dsdn_fail(error, DSDN_E_IO, "so many writes lost against another writer that the result of this one is not known");
+    return DSDN_OK;
+}
+
+/* The last copies can take an hour.  The head moves without them only if more than half are stored, which are at least two. */
+static bool is_mostly_stored(const struct bucket *b, uint64_t serial)
+{
+    const struct packs *packs = b->space->packs;
+    if (!b->owed_cnt || b->leftovers.cnt || (b->unpublished && b->unpublished->header.serial <= serial)) return false;
+    for (const struct owed_pack *o = b->owed; o < b->owed + b->owed_cnt; o++)
+        if (!packs_mostly_stored(packs, &b->id, o->id) && !packs_is_stored(packs, &b->id, o->id)) return false;
+    return true;
+}
+
 int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum bucket_level level, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    if (level == BUCKET_MIRROR) level = mirror_level(s, serial);
+    if (level == BUCKET_NODES && bucket && !bucket_follow(bucket, NULL) && is_mostly_stored(bucket, serial))
+        return check_not_lost(s, bucket, serial, error);
+    if (level == BUCKET_NODES) level = BUCKET_LOG;
     if (serial > s->journal.durable && s->journal.failure.code) return pass_on(&s->journal.failure, error);
     for (struct bucket *b = bucket ? bucket : s->buckets; level >= BUCKET_LOG && b; b = bucket ? NULL : b->next) {
         if (!bucket && bucket_is_set_aside(b)) continue;
@@ -309,13 +358,8 @@ int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum 
     }
     if (rc) return rc;
     if (serial > s->journal.durable) return dsdn_fail(error, DSDN_E_AGAIN, "the spool is being synced");
-    if (level == BUCKET_MIRROR && !mirror_has(s, serial)) return dsdn_fail(error, DSDN_E_AGAIN, "the mirror is being synced");
     if (level == BUCKET_SEALED && (rc = seal_reached(s, bucket, serial, error))) return rc;
-    for (uint64_t i = 0; level >= BUCKET_LOG && i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
-        if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
-    if (level >= BUCKET_LOG && bucket && serial && serial <= s->lost_forgotten)
-        return dsdn_fail(error, DSDN_E_IO, "so many writes lost against another writer that the result of this one is not known");
-    return DSDN_OK;
+    return level >= BUCKET_LOG ? check_not_lost(s, bucket, serial, error) : DSDN_OK;
 }
 
 uint64_t space_serial(const struct space *s)

@@ -302,6 +302,17 @@ int dsdn_chunks_trash_section(struct dsdn_chunks *s, const uint8_t chunk[32], ui
     return rc ? rc : section_of_row(&(struct large){s, kind, chunk, &row}, number, section, size, error);
 }
 
+/* The file's length does not matter: one that was cut short still has its first leaves. */
+static bool read_intact_leaf(struct dsdn_chunks *s, const char *path, const struct kept_row *row, uint32_t leaf, uint8_t *bytes)
+{
+    uint8_t hash[32];
+    int fd;
+    if (leaf >= row->leaf_cnt || dsdn_io_open(s->io, path, O_RDONLY, 0, &fd, NULL)) return false;
+    int rc = dsdn_chunks_hash_leaf(s, path, fd, row->size, leaf, bytes, hash, NULL);
+    s->io->close(s->io->self, fd);
+    return !rc && dsdn_equal32(hash, row->leaves[leaf]);
+}
+
 int dsdn_chunks_trash_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
                            struct dsdn_error *error)
 {
@@ -314,7 +325,7 @@ int dsdn_chunks_trash_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint3
                    ? not_in_trash(error)
                    : DSDN_OK;
     struct name path = dsdn_chunks_file(s, kind, chunk, row.time_ms);
-    if (leaf >= row.leaf_cnt || dsdn_chunks_judge(s, path.text, chunk, &row, leaf, bytes, NULL)) return not_in_trash(error);
+    if (!read_intact_leaf(s, path.text, &row, leaf, bytes)) return not_in_trash(error);
     *len = leaf_len(row.size, leaf);
     return DSDN_OK;
 }

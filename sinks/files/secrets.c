@@ -92,5 +92,5 @@ int dsdn_secret_refuse(const char *name, struct dsdn_error *error)
 {
     return dsdn_fail(
         error, DSDN_E_USAGE,
-        "%.200s holds a secret key or a share of one, and is not published; " DSDN_KEY_GUARD_OVERRIDE, name);
+        "%.200s" DSDN_SECRET_REASON "; " DSDN_KEY_GUARD_OVERRIDE, name);
 }

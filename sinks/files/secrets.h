@@ -21,6 +21,7 @@ bool dsdn_secret_in_file(int fd, const char *name);
 /* dsdn_secret_in_copy does so for a stored file, whose mode is not known. */
 bool dsdn_secret_in_copy(const char *name, struct dsdn_view text);
 
+#define DSDN_SECRET_REASON " holds a secret key or a share of one, and is not published"
 /* dsdn_secret_refuse fails with USAGE, and names the override. */
 int dsdn_secret_refuse(const char *name, struct dsdn_error *error);
 

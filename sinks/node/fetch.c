@@ -9,7 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { FULL_MS = 60000 /* no fetch for so long after a full disk */ };
+enum {
+    FULL_MS = 60000,   /* no fetch for so long after a full disk */
+    SALVAGE_TRIES = 4, /* that follow each other quickly, since other holders may be just salvaging their own copies ... */
+    SALVAGE_HASTE = 20 /* ... and by this factor */
+};
 
 struct slot *node_slot(struct dsdn_node *n, const uint8_t chunk[32])
 {
@@ -50,6 +54,7 @@ void node_slot_end(struct dsdn_node *n, struct slot *slot, uint64_t now_ms)
         if (slot->code) t->next_ms = now_ms + n->options.pause_ms;
     } else if (slot->code) {
         node_fail(n, t, slot->code, slot->why, now_ms);
+        if (slot->salvages && t->tries <= SALVAGE_TRIES) t->next_ms = now_ms + n->options.pause_ms / SALVAGE_HASTE;
     } else {
         t->step = STEP_REST;
         t->next_ms = 0;
@@ -213,7 +218,7 @@ bool node_slot_begin(struct dsdn_node *n, const struct dsdn_node_view *v, struct
                                       .have = slot->have};
         if (t->follows) node_follow_begin(slot, out);
         out->source_cnt = sources(n, v->state, slot->chunk, out->sources);
-        if (t->rebuilds) out->stripe = dsdn_stripe_sources(v->state, dsdn_chunk_find(v->state, slot->chunk), &n->stripe);
+        if (t->rebuilds || t->gleans) out->stripe = dsdn_stripe_sources(v->state, dsdn_chunk_find(v->state, slot->chunk), &n->stripe);
         if (out->stripe) n->stripe.piece[n->stripe.row].doubtful = false; /* a copy costs a k-th of decoding, so it is worth a try */
         if (out->source_cnt || out->stripe) return true;
         node_slot_fail(slot, DSDN_E_NOT_FOUND, NULL);
@@ -243,6 +248,7 @@ void node_reserved(struct dsdn_node *n, const struct dsdn_node_job *job, uint64_
     struct slot *slot = node_slot(n, job->chunk);
     if (!slot || slot->hash_cnt != UINT32_MAX) return; /* a stopped slot's job has answered for it */
     slot->hash_cnt = 0;
+    slot->salvages = job->salvages;
     memcpy(slot->have, job->have.there, sizeof slot->have);
     slot->ended = job->code || (job->have.place == DSDN_CHUNK_STORED && !dsdn_size_is_large(job->size)) ||
                   job->have.there_cnt == job->have.leaf_cnt;

@@ -8,6 +8,7 @@
 #include "roles/duties/retire.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/seniority.h"
+#include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
 
 #include <stdlib.h>
@@ -181,6 +182,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     t->hope = now.hope;
     t->follows = now.follows;
     t->rebuilds = now.rebuilds;
+    t->gleans = now.gleans;
     t->pressing = now.pressing;
     t->unasked = now.unasked;
     t->assigned = now.assigned;
@@ -251,6 +253,22 @@ static void count_shortfall(struct look *l, const struct dsdn_duty *d, const str
     l->missing += lacks_file(t) || (suspect && k->live_cnt < dsdn_object_at(l->v->state, k->object)->rf);
 }
 
+/* Once too many pieces of a stripe are damaged, the log counts it as lost.  But a leaf can still be decoded if it is intact in k
+ * other pieces, whose holders are suspect. */
+static bool may_glean(const struct dsdn_state *s, uint32_t chunk)
+{
+    struct dsdn_stripe stripe;
+    const uint32_t *failed;
+    uint32_t held = 0;
+    if (dsdn_chunk_at(s, chunk)->open_ms || !dsdn_stripe_of(s, chunk, &stripe) || dsdn_rebuild_failures(s, chunk, &failed)) return false;
+    for (uint32_t row = 0; row < stripe.n; row++) {
+        if (row == stripe.row || stripe.piece[row] == DSDN_NO_ROW) continue;
+        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, stripe.piece[row]);
+        held += k->live_cnt || k->suspects_cnt;
+    }
+    return held >= stripe.k;
+}
+
 static void take(struct look *l, const struct dsdn_duty *d)
 {
     struct dsdn_node *n = l->n;
@@ -272,10 +290,11 @@ static void take(struct look *l, const struct dsdn_duty *d)
     }
     t.rebuilds = t.aim <= AIM_RESTORE && dsdn_piece_rebuildable(l->v->state, d->chunk) &&
                  !dsdn_rebuild_failed_at(l->v->state, d->chunk, d->node);
-    t.hope |= t.rebuilds;
+    t.gleans = t.aim <= AIM_RESTORE && !t.rebuilds && may_glean(l->v->state, d->chunk);
+    t.hope |= t.rebuilds || t.gleans;
     t.follows = t.assigned && !t.hope && dsdn_size_is_large(t.size) &&
                 dsdn_chunk_at(l->v->state, d->chunk)->holders_cnt > 1;
-    if (denied) t.hope = t.rebuilds = false;
+    if (denied) t.hope = t.rebuilds = t.gleans = false;
     bool has_room = old || has_room_for(l, &t);
     if (is_return(l->v->state, d) && !(old && old->code) && l->returns++ >= RETURNS_MAX && !old) has_room = false;
     if (old)

@@ -43,6 +43,7 @@ struct task {
     bool hope;      /* somebody may have the bytes */
     bool rebuilds;  /* it is a piece that this node may decode from others ... */
     bool refutes;   /* ... and that gave other bytes: the event is PieceRebuildFailed */
+    bool gleans;    /* a piece that can be decoded only with what suspect holders have left of theirs */
     bool shared;    /* another replica of this node has the same content */
     bool unpaid;    /* it goes because the rent ran out, not by its owner's wish: to the trash */
     bool searched;  /* it is deleted, and the other chunks were searched for its content ... */
@@ -76,6 +77,7 @@ struct slot {
     bool lengthy;  /* it fetches the whole of a large chunk */
     bool follows;  /* as in struct dsdn_fetch */
     bool advanced; /* a leaf was written */
+    bool salvages; /* it began with the intact leaves of a damaged file */
     uint8_t have[DSDN_LARGE_LEAVES_MAX / 8];
     struct dsdn_section *sections;       /* of a large chunk, or NULL; one with leaves does not change */
     uint8_t hashes[DSDN_LEAVES_MAX][32]; /* does not change while jobs are out */
@@ -107,6 +109,7 @@ struct dsdn_node_job {
     uint32_t path_cnt, block_len;
     const struct slot *slot; /* LEAF, DECODED */
     bool is_leftover;        /* PURGE, TRASH: of no task */
+    bool salvages;           /* RESERVE: as in the slot */
     bool lists;              /* CHECK: the directories too, and not only the index */
     const uint8_t *put;      /* LEAF: its bytes */
     const struct dsdn_midstates *midstates; /* LEAF; may be NULL */

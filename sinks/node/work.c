@@ -96,6 +96,20 @@ static int prove(struct dsdn_chunks *store, struct dsdn_node_job *job)
     return rc;
 }
 
+/* Stages the intact leaves of a small chunk's damaged file.  Then only the others have to be fetched, and holders whose copies are
+ * damaged in different leaves can complete each other.  Whatever fails here is fetched too. */
+static void salvage(struct dsdn_chunks *store, struct dsdn_node_job *job)
+{
+    struct leaf *l = malloc(sizeof *l);
+    uint32_t size;
+    job->salvages = l && !dsdn_chunks_trash_section(store, job->content, 0, &l->section, &size, NULL) && size == job->size &&
+                    !dsdn_chunks_give_leaves(store, job->content, l->section.hashes[0], l->section.leaf_cnt, NULL);
+    for (uint32_t i = 0; job->salvages && i < l->section.leaf_cnt; i++)
+        if (!dsdn_leaf_bit(job->have.there, i) && !dsdn_chunks_trash_read(store, job->content, i, l->bytes, &l->len, NULL))
+            (void)dsdn_chunks_put(store, job->content, i, l->bytes, l->len, l->section.hashes[i], NULL);
+    free(l);
+}
+
 static int reserve(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
     enum dsdn_chunk_place place;
@@ -103,7 +117,10 @@ static int reserve(struct dsdn_chunks *store, struct dsdn_node_job *job)
     /* Somebody offered these bytes with leaves of his own invention, before the log had the chunk. */
     if (rc == DSDN_E_USAGE && !dsdn_chunks_abandon(store, job->content, NULL))
         rc = dsdn_chunks_claim(store, job->content, job->size, job->leaf_root, job->time_ms, &place, &job->error);
-    return rc ? rc : dsdn_chunks_have(store, job->content, &job->have, &job->error);
+    if (!rc) rc = dsdn_chunks_have(store, job->content, &job->have, &job->error);
+    if (rc || place != DSDN_CHUNK_STAGED || dsdn_size_is_large(job->size)) return rc;
+    salvage(store, job);
+    return job->salvages ? dsdn_chunks_have(store, job->content, &job->have, &job->error) : DSDN_OK;
 }
 
 static int put_fetched(struct dsdn_chunks *store, struct dsdn_node_job *job, const uint8_t hash[32])

@@ -7,7 +7,8 @@
 
 #define PRIVATE_HISTORY  ".git", ".hg", ".svn"
 #define PRIVATE_DOTENV   ".env", ".env[!a-z]*", ".envrc"
-#define PRIVATE_KEYS     ".ssh", ".gnupg", ".aws", ".dsdn", ".dsdn-dev"
+#define PRIVATE_LOGINS   ".ssh", ".gnupg", ".aws"
+#define PRIVATE_KEYS     PRIVATE_LOGINS, ".dsdn", ".dsdn-dev"
 #define PRIVATE_REGISTRY ".netrc", ".npmrc", ".pypirc"
 #define PRIVATE_PATTERNS PRIVATE_HISTORY, PRIVATE_DOTENV, PRIVATE_KEYS, PRIVATE_REGISTRY
 

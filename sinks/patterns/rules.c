@@ -198,13 +198,15 @@ static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *
                                     : "");
         return is_risky && !rule->miss_is_harmless ? DOUBT_STOPS : DOUBT_WARNS;
     }
+    if (!has_effect && has_borg_style(rule->text)) {
+        (void)snprintf(why, MESSAGE_CAP, "matches nothing, because Borg's prefixes are not understood; write it as in .gitignore");
+        return o->publishes ? DOUBT_STOPS : DOUBT_WARNS;
+    }
     if (*rule->missed && is_risky)
         (void)snprintf(why, MESSAGE_CAP, "does not match the similar %s", rule->missed);
     else if (rule->matched == (PATTERN_EXACT | PATTERN_REWRITTEN) &&
              !memmem(rule->text.at, rule->text.len, "**", 2))
         (void)snprintf(why, MESSAGE_CAP, "also leaves out %s", rule->rewritten);
-    else if (!has_effect && has_borg_style(rule->text))
-        (void)snprintf(why, MESSAGE_CAP, "matches nothing, because Borg's prefixes are not understood; write it as in .gitignore");
     else if (!has_effect && is_risky && !rules->path)
         (void)snprintf(why, MESSAGE_CAP, "matches nothing");
     else

@@ -104,6 +104,16 @@ bool chain_wants_merge(const struct chain_of_patches *c, uint64_t pin)
            chain_sum(c, (uint32_t)n + 1).bytes >= c->patches[n].bytes + CHAIN_MERGE_BYTES;
 }
 
+/* A program that syncs makes hundreds of patches a second.  So a patch is written again only together with as
+ * many newer bytes, and those that stay shrink by half from one to the next. */
+uint64_t chain_merge_start(const struct chain_of_patches *c, uint64_t pin)
+{
+    assert(chain_wants_merge(c, pin));
+    uint32_t n = (uint32_t)chain_find(c, pin);
+    while (n + 2 < c->cnt && c->patches[n].bytes > chain_sum(c, n + 1).bytes) n++;
+    return chain_state_at(c, n);
+}
+
 /* ---- the active node's schedule ---- */
 
 static bool is_recent(const struct save_facts *x, uint64_t then_ms)

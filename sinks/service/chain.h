@@ -72,6 +72,8 @@ int chain_common(const struct chain_of_patches *c, const uint64_t *states, size_
 /* What one patch in place of those from state n on would be, with the sums of their sizes. */
 struct patch chain_sum(const struct chain_of_patches *c, uint32_t n);
 bool chain_wants_merge(const struct chain_of_patches *c, uint64_t pin);
+/* The state from which on to merge then. */
+uint64_t chain_merge_start(const struct chain_of_patches *c, uint64_t pin);
 
 /* ---- the active node's schedule ---- */
 

@@ -18,10 +18,9 @@ static void track(uint64_t *since_ms, bool holds, uint64_t now_ms)
     if (!holds || !*since_ms) *since_ms = holds ? now_ms : 0;
 }
 
-/* Long enough for a few probes, and short enough for a commit to get ahead of a takeover. */
 static uint64_t notice_ms(const struct failover_facts *x)
 {
-    return x->timeout_ms / 3;
+    return failover_notice_ms(x->timeout_ms);
 }
 
 static bool has_log(const struct failover *f, const struct failover_facts *x)
@@ -83,13 +82,14 @@ static void observe(struct failover *f, const struct failover_facts *x)
 
 /* ---- the holder ---- */
 
-/* In an outage of the log, the standby's word that it has not taken over is enough. */
+/* In an outage of the log, the standby's word that it has not taken over is enough.  A node that has just
+ * started and not read the lease yet may well have. */
 static uint64_t sure_until_ms(const struct failover *f, const struct failover_facts *x)
 {
     bool heard = within(x, x->peer_ms, x->timeout_ms);
     if (heard && x->peer.term > x->term && service_is_active(x->peer.role)) return 0;
     if (!x->has_peer) return x->now_ms + FAILOVER_STALE_MS;
-    bool promises = x->peer.role < SERVICE_CLAIMING && x->peer.term <= x->term;
+    bool promises = x->peer.role < SERVICE_CLAIMING && x->peer.term && x->peer.term <= x->term;
     uint64_t since_ms = MAX(f->read_ms, promises ? x->peer_ms : 0);
     return since_ms ? since_ms + FAILOVER_STALE_MS : 0;
 }
@@ -123,7 +123,7 @@ static enum failover_action holder_action(const struct failover *f, const struct
     if (x->releasing || !x->paid) return FAILOVER_RELEASE;
     if (!x->listed && (!x->has_peer || can_hand_over || x->paused)) return FAILOVER_RELEASE;
     if (x->paused) return can_hand_over ? FAILOVER_RELEASE : FAILOVER_PAUSE;
-    if (lasted(x, f->broken_ms, x->timeout_ms) && can_hand_over && !x->peer.faulty) return FAILOVER_RELEASE;
+    if (lasted(x, f->broken_ms, x->timeout_ms) && can_hand_over && !x->peer.faulty && !x->is_sole) return FAILOVER_RELEASE;
     return FAILOVER_RUN;
 }
 
@@ -189,7 +189,11 @@ struct failover_decision failover_step(struct failover *f, const struct failover
                                   .has_standby =
                                       x->has_peer && peer_answers(x) && x->peer.role == SERVICE_STANDBY};
     d.action = holds ? holder_action(f, x, d.has_standby) : standby_action(f, x);
-    d.role = holds ? holder_role(f, x, d.action) : standby_role(f, x, d.action);
+    const bool is_barred = x->outdated && (d.action == FAILOVER_CLAIM || d.action >= FAILOVER_RUN);
+    d.awaits_owner = is_barred && x->listed && x->paid;
+    if (is_barred) d.action = FAILOVER_WAIT;
+    const bool has_left = is_barred && !d.awaits_owner;
+    d.role = holds && !has_left ? holder_role(f, x, d.action) : standby_role(f, x, d.action);
     d.sure_until_ms = d.action >= FAILOVER_RUN ? sure_until_ms(f, x) : 0;
     assert(d.role != SERVICE_SERVING || (holds && x->now_ms < d.sure_until_ms));
     return d;

@@ -45,6 +45,8 @@ struct failover_facts {
     uint64_t term, version;
     bool forced; /* we took it from a node that had not released it, and have not run the service since */
     bool forgot; /* it is ours, but this node has lost the files that it had then */
+    bool outdated; /* this node may lack confirmed writes (hold.h), and the owner has not given them up */
+    bool is_sole;  /* only the disk of this holder has some */
 
     /* What our spool has on its way to the log. */
     bool claiming, releasing, asking;
@@ -77,6 +79,7 @@ struct failover_decision {
     bool alone;             /* for the lease */
     bool faulty;            /* for probes */
     bool has_standby;
+    bool awaits_owner;      /* it would start the service, if it were not outdated */
     uint64_t sure_until_ms; /* the holder passes on no request from then on, unless a later step allows it */
 };
 
@@ -90,6 +93,12 @@ struct failover {
     uint64_t faulty_until_ms;
     bool answered; /* the holder has answered a question during this silence */
 };
+
+/* Long enough for a few probes, and short enough for a commit to get ahead of a takeover. */
+static inline uint64_t failover_notice_ms(uint64_t timeout_ms)
+{
+    return timeout_ms / 3;
+}
 
 /* Call it at least once a second. */
 struct failover_decision failover_step(struct failover *f, const struct failover_facts *facts);

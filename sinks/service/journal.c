@@ -119,6 +119,7 @@ static int load(struct service_journal *j, uint64_t serial, struct dsdn_error *e
     int fd, rc = open_patch(j, serial, &patch, &fd, error);
     j->serial = MAX(j->serial, serial);
     if (rc && rc != DSDN_E_CHECKSUM) return rc;
+    j->was_damaged |= rc == DSDN_E_CHECKSUM;
     if (!rc) (void)j->io->close(j->io->self, fd);
     if (rc || !chain_prepend(&j->chain, &patch)) remove_file(j, serial);
     return DSDN_OK;

@@ -28,6 +28,7 @@ struct service_journal {
     uint64_t files[CHAIN_MAX];     /* the serials of the chain at the last sweep */
     uint32_t file_cnt;
     bool appending, merging; /* there is such a writer */
+    bool was_damaged;        /* opening it has deleted such a file */
 };
 
 /* The folder must exist.  Files that are damaged or left over are deleted. */

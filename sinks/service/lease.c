@@ -53,6 +53,10 @@ static size_t encode(const struct service_lease *l, uint8_t out[LEASE_MAX])
     service_loss_put(&at, &l->loss);
     service_loss_put(&at, &l->earlier);
     bytes_put_number(&at, l->scheduled_minute, 8);
+    bytes_put_number(&at, l->synced.place, 1);
+    bytes_put_number(&at, l->synced.journal, 8);
+    bytes_put_number(&at, l->loss.is_whole, 1);
+    bytes_put_number(&at, l->earlier.is_whole, 1);
     return (size_t)(at - out);
 }
 
@@ -71,6 +75,12 @@ static bool decode(struct bytes_in in, struct service_lease *l)
     if (l->has_journal) service_loss_get(&in, &l->loss);
     if (l->has_journal) service_loss_get(&in, &l->earlier);
     if (in.at < in.end) l->scheduled_minute = bytes_get_number(&in, 8);
+    if (in.at < in.end) {
+        l->synced.place = synced_place_of(bytes_get_number(&in, 1));
+        l->synced.journal = bytes_get_number(&in, 8);
+        l->loss.is_whole = bytes_get_number(&in, 1);
+        l->earlier.is_whole = bytes_get_number(&in, 1);
+    }
     return !in.failed;
 }
 

@@ -28,6 +28,7 @@ struct service_lease {
     bool has_journal; /* a node later than 0.2.0 wrote it */
     struct service_loss loss, earlier; /* the latter is the last before it that was not returned */
     uint64_t scheduled_minute;         /* up to which the schedule has been followed, at least */
+    struct service_synced synced;      /* hold.h.  A node of 0.5.0 leaves it out, which makes it unknown. */
 };
 
 struct service_lease_state {

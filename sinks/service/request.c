@@ -9,6 +9,12 @@ const char *service_role_name(enum service_role role)
     return names[role];
 }
 
+const char *synced_place_name(enum synced_place place)
+{
+    static const char *const names[SYNCED_PLACE_CNT] = {"unknown", "nothing", "standby", "alone", "bucket"};
+    return names[place];
+}
+
 /* The term of a standby is not compared, so that it cannot make a gateway abandon the only node that serves.
  */
 int service_choose(const struct service_probe *probes, size_t cnt)
@@ -53,6 +59,7 @@ void service_loss_get(struct bytes_in *in, struct service_loss *loss)
     loss->until_ms = bytes_get_number(in, 8);
     bytes_get(in, loss->node, 32);
     loss->returned = bytes_get_number(in, 1);
+    loss->is_whole = false;
 }
 
 static void put_text(uint8_t **out, const char text[SERVICE_TEXT_CAP])
@@ -86,7 +93,12 @@ size_t service_status_encode(const struct service_status *s, uint8_t out[SERVICE
     put_text(&at, s->unhealthy);
     bytes_put_number(&at, s->copied_ms, 8);
     service_loss_put(&at, &s->loss);
-    if (*s->lock_failure) put_text(&at, s->lock_failure);
+    put_text(&at, s->lock_failure);
+    bytes_put_number(&at, s->synced, 1);
+    bytes_put_number(&at, s->is_outdated, 1);
+    bytes_put_number(&at, s->awaits_owner, 1);
+    bytes_put_number(&at, s->changes_ms, 8);
+    put_text(&at, s->unsafe);
     return (size_t)(at - out);
 }
 
@@ -107,5 +119,14 @@ bool service_status_decode(struct dsdn_view bytes, struct service_status *s)
     service_loss_get(&in, &s->loss);
     s->lock_failure[0] = 0;
     if (in.at != in.end) get_text(&in, s->lock_failure);
+    const bool is_old = in.at == in.end;
+    s->synced = is_old ? SYNCED_UNKNOWN : synced_place_of(bytes_get_number(&in, 1));
+    s->is_outdated = !is_old && bytes_get_number(&in, 1);
+    s->awaits_owner = !is_old && bytes_get_number(&in, 1);
+    s->changes_ms = is_old ? 0 : bytes_get_number(&in, 8);
+    if (is_old)
+        strcpy(s->unsafe, "its active node runs release 0.5.0 or an earlier one, which does not wait for the standby");
+    else
+        get_text(&in, s->unsafe);
     return !in.failed;
 }

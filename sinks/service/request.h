@@ -33,6 +33,9 @@ enum service_request {
      * otherwise 0 and the first that is not allowed.  The operator's own list may name private hosts, so it is
      * not sent. */
     SERVICE_CALLS,
+    /* The owner.  A node that awaits it (hold.h) starts without the writes that it lacks.  The response is a
+     * service_status. */
+    SERVICE_TAKE_OVER,
 };
 
 enum service_role {
@@ -64,7 +67,34 @@ struct service_loss {
     uint64_t until_ms; /* when the node was found silent */
     uint8_t node[32];  /* that was active before */
     bool returned;     /* that node got the service back in time, so nothing was lost */
+    bool is_whole;     /* no write is missing that was synced and confirmed; only the lease has this */
 };
+
+/* Where all writes are that the program has synced and then confirmed, apart from the active node. */
+enum synced_place {
+    SYNCED_UNKNOWN, /* that node does not hold output back: it or its guest is too old, or has no disk */
+    SYNCED_NOTHING, /* the program has never synced */
+    SYNCED_ON_STANDBY,
+    SYNCED_ON_HOLDER, /* nowhere else */
+    SYNCED_IN_BUCKET, /* the lease is released */
+    SYNCED_PLACE_CNT
+};
+
+struct service_synced {
+    enum synced_place place;
+    uint64_t journal; /* the ID of the standby's, with SYNCED_ON_STANDBY; otherwise 0 */
+};
+
+static inline bool service_synced_same(struct service_synced a, struct service_synced b)
+{
+    return a.place == b.place && a.journal == b.journal;
+}
+
+/* A later release may know more places.  This one vouches for no copy. */
+static inline enum synced_place synced_place_of(uint64_t number)
+{
+    return number < SYNCED_PLACE_CNT ? (enum synced_place)number : SYNCED_ON_HOLDER;
+}
 
 /* A deployment of generation G has succeeded when a node is SERVING with `running` G, and has failed when
  * `failed` is G. */
@@ -88,9 +118,15 @@ struct service_status {
     uint64_t copied_ms;    /* the standby has /data as it was at this time of day; 0: not known */
     struct service_loss loss;
     char lock_failure[SERVICE_TEXT_CAP]; /* why new snapshots are not locked */
+    enum synced_place synced; /* by the lease in the log */
+    bool is_outdated;         /* this node may lack confirmed writes */
+    bool awaits_owner;        /* and would otherwise start the service now */
+    uint64_t changes_ms;      /* it has all changes up to this time of day; 0: none */
+    char unsafe[SERVICE_TEXT_CAP]; /* why a move could lose synced writes */
 };
 
 const char *service_role_name(enum service_role role);
+const char *synced_place_name(enum synced_place place);
 
 static inline bool service_is_active(enum service_role role)
 {

@@ -2,6 +2,7 @@
 
 #include "log/array.h"
 #include "log/hash.h"
+#include "sinks/transfer/tail_request.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,14 +73,14 @@ static void transfers_begin(struct dsdn_client *c, struct peer *p)
     }
 }
 
-/* An empty transfer with its holders. */
-static int transfer_make(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, uint32_t section_cnt,
+/* An empty transfer with its holders, and `extra` bytes behind it. */
+static int transfer_make(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, size_t extra,
                          struct transfer **out, struct dsdn_error *error)
 {
     /* There is room for all, so that beginning cannot fail. */
     if (!ARRAY_ROOM(c->transfers, c->transfer_cnt + c->waiting_cnt, c->transfer_cap))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
-    struct transfer *t = calloc(1, sizeof *t + section_cnt * sizeof *t->sections);
+    struct transfer *t = calloc(1, sizeof *t + extra);
     for (uint32_t i = 0; t && i < node_cnt; i++) {
         int peer = dsdn_client_peer(c, nodes + (size_t)i * 32);
         if (peer == NO_PEER) {
@@ -91,18 +92,18 @@ static int transfer_make(struct dsdn_client *c, const uint8_t *nodes, uint32_t n
     }
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
     t->id = ++c->ids;
-    t->section_cnt = section_cnt;
     *out = t;
     return 0;
 }
 
-/* The same, in line for the first of them. */
+/* The same with sections, in line for the first of them. */
 static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t node_cnt, uint32_t section_cnt,
                         struct transfer **out, struct dsdn_error *error)
 {
     struct transfer *t = NULL;
-    int rc = transfer_make(c, nodes, node_cnt, section_cnt, &t, error);
+    int rc = transfer_make(c, nodes, node_cnt, section_cnt * sizeof *t->sections, &t, error);
     if (rc) return rc;
+    t->section_cnt = section_cnt;
     struct peer *p = &c->peers[t->holders[0].peer];
     if (p->first)
         p->last->next = t;
@@ -280,16 +281,39 @@ int dsdn_client_hold(struct dsdn_client *c, const struct dsdn_hold_request *hold
     return 0;
 }
 
+/* Starts a transfer of one request, ahead of the line. */
+static void begin_at_once(struct dsdn_client *c, struct transfer *t)
+{
+    t->last = ITEM_WANTED;
+    c->peers[t->holders[0].peer].begun_cnt++;
+    c->transfers[c->transfer_cnt++] = t;
+}
+
 bool dsdn_client_credit_begin(struct dsdn_client *c, uint32_t peer)
 {
     struct transfer *t = NULL;
     if (transfer_make(c, c->peers[peer].node, 1, 0, &t, NULL)) return false;
     t->what = CREDIT;
     t->stopped = true;
-    t->last = ITEM_WANTED;
-    c->peers[peer].begun_cnt++;
-    c->transfers[c->transfer_cnt++] = t;
+    begin_at_once(c, t);
     return true;
+}
+
+int dsdn_client_tail(struct dsdn_client *c, const struct dsdn_tail_request *request, dsdn_transfer_id *id,
+                     struct dsdn_error *error)
+{
+    struct transfer *t = NULL;
+    int rc = transfer_make(c, request->node, 1, request->bytes.len, &t, error);
+    if (rc) return rc;
+    t->what = TAIL;
+    t->others = true;
+    t->stopped = request->is_silent;
+    t->size = (uint32_t)request->bytes.len;
+    memcpy(t->tail, request->ask, sizeof t->tail);
+    if (t->size) t->bytes = memcpy(t->sections, request->bytes.bytes, t->size);
+    begin_at_once(c, t);
+    *id = t->id;
+    return 0;
 }
 
 void dsdn_client_stop(struct dsdn_client *c, dsdn_transfer_id id)
@@ -524,6 +548,10 @@ static bool done(struct dsdn_client *c, struct dsdn_client_out *out)
         out->have = &t->have;
         out->node = c->peers[t->holders[0].peer].node;
         out->bytes = (struct dsdn_view){t->receipt, t->receipt_len};
+        if (t->what == TAIL) {
+            out->head = (struct dsdn_view){t->tail, DSDN_TAIL_ANSWER_BYTES};
+            out->bytes = t->answered;
+        }
         return true;
     }
     return false;

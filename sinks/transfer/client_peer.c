@@ -116,6 +116,7 @@ void dsdn_client_greeted(struct dsdn_client *c, const struct request *r, const s
         (void)dsdn_session_proved(&p->session, a, frame, &error); /* its error is examined below */
     if (p->session.state == DSDN_SESSION_READY) p->greeted_cnt = 0;
     p->has_midstates = p->session.state == DSDN_SESSION_READY && a->wait_ms & DSDN_FEATURE_MIDSTATES;
+    p->has_tails = p->session.state == DSDN_SESSION_READY && a->wait_ms & DSDN_FEATURE_TAILS;
     p->trip_ms = (uint32_t)(c->now_ms - r->sent_ms);
     if (!error.code) return;
     dsdn_client_forget(c, r->peer);

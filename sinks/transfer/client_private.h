@@ -9,11 +9,12 @@
 #include "sinks/transfer/client.h"
 #include "sinks/transfer/credit.h"
 #include "sinks/transfer/midstate_file.h"
+#include "sinks/transfer/witness.h"
 
 #include <sys/param.h>
 
 /* What a transfer has to get done: its leaves or challenges, a LEAVES or OFFER for each section, and one last
- * request, which is COMMIT, HOLD, HAVE or CREDIT. */
+ * request, which is COMMIT, HOLD, HAVE, CREDIT or TAIL. */
 enum { ITEM_SECTION = DSDN_LARGE_LEAVES_MAX, ITEM_LAST = ITEM_SECTION + DSDN_SECTIONS_MAX };
 
 enum item_state {
@@ -43,6 +44,7 @@ struct peer {
     struct dsdn_session session;
     uint32_t epoch; /* of the session: answers to requests of an older one mean nothing */
     bool has_midstates; /* the feature, in this session */
+    bool has_tails;     /* likewise */
     bool wanted;    /* a transfer waits for the session */
     uint8_t prove[DSDN_FRAME_HEAD + 136]; /* the request to send now ... */
     uint32_t prove_len;                   /* ... if not 0 */
@@ -89,7 +91,7 @@ struct transfer {
     dsdn_transfer_id id;
     struct transfer *next; /* behind it in line */
     void *user;
-    enum { FETCH, PUSH, CHALLENGE, HOLD, HAVE, CREDIT } what;
+    enum { FETCH, PUSH, CHALLENGE, HOLD, HAVE, CREDIT, TAIL } what;
     uint8_t chunk[32], root[32], random[32], object[32], content[32];
     uint32_t size, offset, end; /* the range is [offset, end) */
     uint32_t life, index;
@@ -100,6 +102,8 @@ struct transfer {
     bool wants_midstates;           /* FETCH */
     bool (*ready)(void *user);
     struct dsdn_have have; /* HAVE */
+    uint8_t tail[DSDN_TAIL_ASK_BYTES]; /* TAIL: the request, whose `size` bytes follow the transfer; then the answer */
+    struct dsdn_view answered;         /* TAIL: the caller's bytes behind that answer */
     uint64_t untold;       /* a bit for each section whose hashes the caller has yet to get */
     uint8_t last;          /* state of ITEM_LAST */
     uint32_t hole_cnt;
@@ -157,6 +161,7 @@ struct dsdn_client {
     const struct transfer *subject; /* of the latest output */
     struct piece_fetch *pieces, *pieces_gone;
     struct dsdn_meter meter;
+    struct dsdn_witness witness;
     struct dsdn_voucher voucher;
     bool has_vouched;
 };

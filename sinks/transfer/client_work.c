@@ -134,6 +134,7 @@ static uint8_t kind_of(const struct transfer *t, uint32_t item)
     case CHALLENGE: return DSDN_ASK_CHALLENGE;
     case HOLD: return DSDN_ASK_HOLD;
     case CREDIT: return DSDN_ASK_CREDIT;
+    case TAIL: return DSDN_ASK_TAIL;
     default: return DSDN_ASK_HAVE;
     }
 }
@@ -175,11 +176,39 @@ static bool awaits_earlier_range(const struct dsdn_client *c, const struct trans
     return false;
 }
 
+static bool awaits_earlier_tail_request(const struct dsdn_client *c, const struct transfer *t)
+{
+    for (uint32_t i = 0; i < c->transfer_cnt; i++) {
+        const struct transfer *other = c->transfers[i];
+        if (other->what != TAIL || other->ended || other->last != ITEM_WANTED) continue;
+        if (other->id < t->id && other->holders[0].peer == t->holders[0].peer) return true;
+    }
+    return false;
+}
+
+/* An older node would answer without a mac, which ends the session for all transfers.  Only a new
+ * session shows that it has been upgraded since. */
+static bool may_ask_about_tail(struct dsdn_client *c, struct transfer *t)
+{
+    enum { GREET_AGAIN_MS = 30000 };
+    struct peer *p = &c->peers[t->holders[0].peer];
+    if (p->has_tails) return !awaits_earlier_tail_request(c, t);
+    if (!p->request_cnt && c->now_ms - p->session.hello_ms >= GREET_AGAIN_MS) {
+        dsdn_client_forget(c, t->holders[0].peer);
+        p->wanted = true;
+        return false;
+    }
+    t->ended = true;
+    t->code = dsdn_fail(&t->error, DSDN_E_UPGRADE_REQUIRED, "its release does not support tails");
+    return false;
+}
+
 static bool ask(struct dsdn_client *c, struct transfer *t, uint32_t item, bool hedge, struct request *r)
 {
     int holder = pick(c, t, item, hedge);
     if (holder == NO_PEER) return false;
     if (kind_of(t, item) == DSDN_ASK_GET && !hedge && awaits_earlier_range(c, t)) return false;
+    if (t->what == TAIL && !may_ask_about_tail(c, t)) return false;
     *r = (struct request){.transfer = t,
                           .holder = (uint32_t)holder,
                           .peer = t->holders[holder].peer,
@@ -293,6 +322,10 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
         if (out.bytes.len == DSDN_LEAF_BYTES && midstate_list_get(&t->midstates, r->item, &midstates))
             out.midstates = &midstates;
     }
+    if (r->kind == DSDN_ASK_TAIL) {
+        out.tail = t->tail;
+        out.bytes = (struct dsdn_view){t->bytes, t->size};
+    }
     if (r->kind == DSDN_ASK_CHALLENGE) challenge_random(r, random);
     if (r->kind == DSDN_ASK_LEAVES || r->kind == DSDN_ASK_OFFER) out.section = r->item - ITEM_SECTION;
     if (r->kind == DSDN_ASK_OFFER)
@@ -311,6 +344,17 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
 }
 
 /* ---- what came ---- */
+
+void dsdn_client_witness(struct dsdn_client *c, struct dsdn_witness witness)
+{
+    c->witness = witness;
+}
+
+static void tell_witness(const struct dsdn_client *c, const struct request *r)
+{
+    if (c->witness.failed && r->transfer->what == FETCH)
+        c->witness.failed(c->witness.self, r->transfer->chunk, c->peers[r->peer].node);
+}
 
 void dsdn_client_again(struct dsdn_client *c, const struct request *r)
 {
@@ -340,6 +384,10 @@ void dsdn_client_finish(struct dsdn_client *c, struct transfer *t, int code)
     size_t at = 0;
     if (t->ended) return;
     t->ended = true;
+    if (t->what == TAIL) {
+        t->code = code ? dsdn_fail(&t->error, code, "%s", t->holders[0].why) : DSDN_OK;
+        return;
+    }
     for (uint32_t i = 0; code && i < t->holder_cnt && at < sizeof text; i++) {
         const struct holder *h = &t->holders[i];
         char node[9];
@@ -428,6 +476,7 @@ static bool leaf_came(struct dsdn_client *c, const struct request *r, const stru
     char why[WHY];
     snprintf(why, sizeof why, "leaf %u does not match its hash", r->item);
     t->status.wrong++;
+    tell_witness(c, r);
     if (!holder_of(r)->out && !t->rootless) accuse(c, r, a); /* once is enough */
     dsdn_client_vain(c, r, true, DSDN_E_PROOF, why);
     dsdn_client_again(c, r);
@@ -450,6 +499,7 @@ static void leaves_came(struct dsdn_client *c, const struct request *r, const st
             return;
         }
     }
+    tell_witness(c, r);
     dsdn_client_vain(c, r, true, DSDN_E_PROOF, "its leaf hashes do not match the leaf root");
     dsdn_client_again(c, r);
 }
@@ -509,6 +559,7 @@ static void refused(struct dsdn_client *c, const struct request *r, const struct
 {
     char why[WHY];
     bool lost = a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_PUT;
+    if (a->status == DSDN_STATUS_ABSENT || a->status == DSDN_STATUS_FAILED) tell_witness(c, r);
     if (a->status == DSDN_STATUS_BUSY) {
         dsdn_client_busy(c, r, a->wait_ms);
     } else if (a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_GET && may_have_other_leaves(r)) {
@@ -543,6 +594,12 @@ bool dsdn_client_judge(struct dsdn_client *c, const struct request *r, const str
     case DSDN_ASK_COMMIT: committed(c, r, a); break;
     case DSDN_ASK_HAVE:
         r->transfer->have = a->have;
+        dsdn_client_finish(c, r->transfer, 0);
+        break;
+    case DSDN_ASK_TAIL:
+        dsdn_client_good(c, r);
+        memcpy(r->transfer->tail, a->tail, DSDN_TAIL_ANSWER_BYTES);
+        r->transfer->answered = a->bytes;
         dsdn_client_finish(c, r->transfer, 0);
         break;
     case DSDN_ASK_CREDIT:

@@ -22,8 +22,8 @@ const char *dsdn_frame_kind_name(uint8_t kind)
     case code: return #name;
         DSDN_FRAME_KINDS(X)
 #undef X
+    default: return "?";
     }
-    return "?";
 }
 
 const char *dsdn_status_name(uint32_t status)
@@ -33,8 +33,8 @@ const char *dsdn_status_name(uint32_t status)
     case code: return #name;
         DSDN_STATUS_LIST(X)
 #undef X
+    default: return "UNKNOWN";
     }
-    return "UNKNOWN";
 }
 
 const char *dsdn_status_text(uint32_t status)
@@ -44,8 +44,8 @@ const char *dsdn_status_text(uint32_t status)
     case code: return text;
         DSDN_STATUS_LIST(X)
 #undef X
+    default: return "it refused for a reason that this program does not know";
     }
-    return "it refused for a reason that this program does not know";
 }
 
 int dsdn_status_error(uint32_t status)
@@ -56,9 +56,9 @@ int dsdn_status_error(uint32_t status)
     case code: return DSDN_E_##error;
         DSDN_STATUS_LIST(X)
 #undef X
+    default: return DSDN_E_IO;
     }
 #undef DSDN_E_OK
-    return DSDN_E_IO;
 }
 
 enum dsdn_status dsdn_status_from(int error)
@@ -134,6 +134,8 @@ uint32_t dsdn_ask_encode(const struct dsdn_ask *r, uint8_t *out)
         p = put(p, r->ephemeral, 32);
         p = put(p, r->peer, 32);
         p = put(p, r->signature, 64);
+    } else if (r->kind == DSDN_ASK_TAIL) {
+        p = put(p, r->tail, DSDN_TAIL_ASK_BYTES);
     } else {
         p = put(p, r->chunk, 32);
     }
@@ -154,8 +156,8 @@ uint32_t dsdn_ask_encode(const struct dsdn_ask *r, uint8_t *out)
         p = put(p, r->offer.hashes, (size_t)dsdn_section_leaves(r->offer.size, r->offer.section) * 32);
         p = put(p, r->offer.path, (size_t)dsdn_section_siblings(r->offer.size, r->offer.section) * 32);
     }
-    uint32_t len =
-        head_write(out, p, r->kind, r->kind == DSDN_ASK_PUT ? r->bytes.len : 0, r->session, r->sequence);
+    const bool has_leaf = r->kind == DSDN_ASK_PUT || r->kind == DSDN_ASK_TAIL;
+    uint32_t len = head_write(out, p, r->kind, has_leaf ? r->bytes.len : 0, r->session, r->sequence);
     dsdn_store64(out + AT_DEADLINE, r->deadline_ms);
     return len;
 }
@@ -180,6 +182,7 @@ static uint8_t *reply_body(const struct dsdn_reply *a, uint8_t *p)
         p = put(p, a->served, 32);
         return put_midstates(put(p, a->signature, 64), a->midstates);
     case DSDN_ASK_CREDIT: return put64(p, (uint64_t)a->credit);
+    case DSDN_ASK_TAIL: return put(p, a->tail, DSDN_TAIL_ANSWER_BYTES);
     case DSDN_ASK_COMMIT: return put(p, a->signature, 64);
     case DSDN_ASK_CHALLENGE:
         p = put32(p, a->block);
@@ -194,8 +197,8 @@ uint32_t dsdn_reply_encode(const struct dsdn_reply *a, uint8_t *out)
 {
     bool ok = a->status == DSDN_STATUS_OK;
     const uint8_t *end = ok ? reply_body(a, out + DSDN_FRAME_HEAD) : out + DSDN_FRAME_HEAD;
-    uint32_t len = head_write(out, end, a->kind | ANSWER, ok && a->kind == DSDN_ASK_GET ? a->bytes.len : 0,
-                              a->session, a->sequence);
+    const bool has_leaf = ok && (a->kind == DSDN_ASK_GET || a->kind == DSDN_ASK_TAIL);
+    uint32_t len = head_write(out, end, a->kind | ANSWER, has_leaf ? a->bytes.len : 0, a->session, a->sequence);
     dsdn_store32(out + AT_STATUS, a->status);
     dsdn_store32(out + AT_WAIT, a->wait_ms);
     return len;
@@ -306,7 +309,7 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
     r->sequence = dsdn_load64(bytes + AT_SEQUENCE);
     r->deadline_ms = dsdn_load64(bytes + AT_DEADLINE);
     r->mac = bytes + AT_MAC;
-    if (r->kind >= DSDN_ASK_HAVE) r->chunk = take(&b, 32);
+    if (r->kind >= DSDN_ASK_HAVE && r->kind != DSDN_ASK_TAIL) r->chunk = take(&b, 32);
     switch (r->kind) {
     case DSDN_ASK_HELLO:
         r->genesis = take(&b, 32);
@@ -337,6 +340,7 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
         r->peer = r->chunk;
         r->signature = take(&b, 64);
         break;
+    case DSDN_ASK_TAIL: r->tail = take(&b, DSDN_TAIL_ASK_BYTES); break;
     case DSDN_ASK_CHALLENGE: r->random = take(&b, 32); break;
     case DSDN_ASK_HOLD:
         r->leaf = take32(&b);
@@ -345,7 +349,7 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
     default: return dsdn_fail(error, DSDN_E_MALFORMED, "a request of unknown kind %u", r->kind);
     }
     if (b.bad || b.left || r->leaf >= DSDN_LARGE_LEAVES_MAX ||
-        (r->kind == DSDN_ASK_PUT) != (r->bytes.len != 0))
+        (r->kind != DSDN_ASK_TAIL && (r->kind == DSDN_ASK_PUT) != (r->bytes.len != 0)))
         return misshaped(error, r->kind);
     return 0;
 }
@@ -437,9 +441,11 @@ int dsdn_reply_decode(const uint8_t *bytes, size_t len, struct dsdn_reply *a, st
         break;
     case DSDN_ASK_COMMIT: a->signature = take(&b, 64); break;
     case DSDN_ASK_CREDIT: a->credit = (int64_t)take64(&b); break;
+    case DSDN_ASK_TAIL: a->tail = take(&b, DSDN_TAIL_ANSWER_BYTES); break;
     case DSDN_ASK_CHALLENGE: block_take(&b, a); break;
     default: return dsdn_fail(error, DSDN_E_MALFORMED, "a response of unknown kind %u", a->kind);
     }
-    if (b.bad || b.left || (a->kind == DSDN_ASK_GET) != (leaf_len != 0)) return misshaped(error, a->kind);
+    if (b.bad || b.left || (a->kind != DSDN_ASK_TAIL && (a->kind == DSDN_ASK_GET) != (leaf_len != 0)))
+        return misshaped(error, a->kind);
     return 0;
 }

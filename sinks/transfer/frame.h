@@ -1,6 +1,6 @@
 /* frame.h: what users and nodes say to each other about chunks, to the byte (docs/formats/transfer.md).
  *
- * Every request has one answer, and both have one shape: a head, a body, and for GET and PUT the bytes of a
+ * Every request has one answer, and both have one shape: a head, a body, and for GET, PUT and TAIL the bytes of a
  * leaf.
  *
  *      0 u8  version   1                         8 u8[16] session   who speaks, and with which keys
@@ -30,6 +30,8 @@
                                                                     */
 #define DSDN_HOLD_MAX_MS    15000u /* the longest HOLD that a node accepts */
 
+enum { DSDN_TAIL_ASK_BYTES = 52, DSDN_TAIL_ANSWER_BYTES = 36 }; /* the bodies of sinks/tails/message.h */
+
 /* kind, name, what it asks for */
 #define DSDN_FRAME_KINDS(X)                                                                                  \
     X(1, HELLO, "begin a session with the node")                                                             \
@@ -42,7 +44,8 @@
     X(8, COMMIT, "store the chunk durably, and sign for it")                                                 \
     X(9, CHALLENGE, "a block of the chunk, selected by the requester's random number, with its Merkle path") \
     X(10, HOLD, "delay requests for one leaf for some seconds")                                              \
-    X(11, CREDIT, "name the account that pays for the session, and learn its credit")
+    X(11, CREDIT, "name the account that pays for the session, and learn its credit") \
+    X(12, TAIL, "create, append to, trim, fence, read or discard a journal tail of the peer")
 
 enum dsdn_frame_kind {
 #define X(code, name, text) DSDN_ASK_##name = (code),
@@ -129,7 +132,7 @@ static inline uint32_t dsdn_leaf_size(uint32_t size, uint32_t leaf)
 struct dsdn_midstates; /* log/midstates.h */
 
 /* Bits in the answer to PROVE. */
-enum dsdn_node_feature { DSDN_FEATURE_MIDSTATES = 1 };
+enum dsdn_node_feature { DSDN_FEATURE_MIDSTATES = 1, DSDN_FEATURE_TAILS = 2 };
 
 struct dsdn_ask {
     uint8_t kind; /* enum dsdn_frame_kind */
@@ -137,7 +140,7 @@ struct dsdn_ask {
     uint64_t sequence;
     uint64_t deadline_ms;
     const uint8_t *mac;       /* 32 bytes of the frame; set by decode */
-    const uint8_t *chunk;     /* 32 bytes: all but HELLO and PROVE */
+    const uint8_t *chunk;     /* 32 bytes: all but HELLO, PROVE and TAIL */
     uint32_t leaf;            /* GET, PUT, HOLD: below DSDN_LARGE_LEAVES_MAX */
     uint32_t section;         /* HAVE, LEAVES */
     uint32_t hold_ms;         /* HOLD: for how long; 0 ends the hold */
@@ -149,7 +152,8 @@ struct dsdn_ask {
     uint64_t clock_ms;        /* PROVE: as the answer to HELLO had it */
     const uint8_t *peer;      /* PROVE: 32 bytes, who the caller is.  CREDIT: who pays; also in `chunk` */
     const uint8_t *signature; /* PROVE, CREDIT: 64 bytes */
-    struct dsdn_view bytes;   /* PUT: the leaf, 1 to DSDN_LEAF_BYTES */
+    const uint8_t *tail;      /* TAIL: DSDN_TAIL_ASK_BYTES */
+    struct dsdn_view bytes;   /* PUT: the leaf, 1 to DSDN_LEAF_BYTES.  TAIL: may be empty */
     /* These two only for a node with DSDN_FEATURE_MIDSTATES. */
     const struct dsdn_midstates *midstates; /* PUT of a full leaf; may be NULL */
     bool wants_midstates;                   /* GET */
@@ -167,7 +171,8 @@ struct dsdn_reply {
     struct dsdn_list hashes;  /* LEAVES: 1 to DSDN_LEAVES_MAX */
     const uint8_t *served;    /* GET: 32 bytes, hash of the leaf */
     const uint8_t *signature; /* HELLO; GET, of `served`; COMMIT, the receipt: 64 bytes */
-    struct dsdn_view bytes;   /* GET: the leaf; CHALLENGE: the block */
+    const uint8_t *tail;      /* TAIL: DSDN_TAIL_ANSWER_BYTES */
+    struct dsdn_view bytes;   /* GET, TAIL: the leaf; CHALLENGE: the block */
     uint32_t block;           /* CHALLENGE: its number */
     struct dsdn_list
         path; /* CHALLENGE: hash of the block, then the siblings upwards.  LEAVES: the section's */

@@ -38,7 +38,7 @@ struct dsdn_serve {
     const struct dsdn_transfer_store *store;
     uint32_t bytes_max, peer_bytes_max, busy_ms, features;
     struct dsdn_sessions *sessions;
-    uint32_t *peer_bytes; /* in flight, by slot */
+    uint32_t *peer_bytes; /* in flight, two for each slot */
     uint16_t *earned;     /* challenges, by slot */
     struct fetched fetched[FETCHED_CHUNKS];
     uint32_t fetched_cnt; /* since the start */
@@ -59,7 +59,7 @@ struct dsdn_serve *dsdn_serve_new(const struct dsdn_serve_options *o)
     s->busy_ms = o->busy_ms ? o->busy_ms : BUSY_MS;
     s->features = o->features;
     s->sessions = dsdn_sessions_new(o->genesis, o->key, o->seed, peers);
-    s->peer_bytes = calloc(peers, sizeof *s->peer_bytes);
+    s->peer_bytes = calloc(peers, 2 * sizeof *s->peer_bytes);
     s->earned = calloc(peers, sizeof *s->earned);
     if (!s->sessions || !s->peer_bytes || !s->earned) return dsdn_serve_free(s), NULL;
     return s;
@@ -86,11 +86,18 @@ static uint32_t cost_of(const struct dsdn_ask *r)
 {
     switch (r->kind) {
     case DSDN_ASK_PUT: return (uint32_t)r->bytes.len;
+    case DSDN_ASK_TAIL: return r->bytes.len ? SMALL + (uint32_t)r->bytes.len : DSDN_LEAF_BYTES;
     case DSDN_ASK_GET:
     case DSDN_ASK_COMMIT:
     case DSDN_ASK_CHALLENGE: return DSDN_LEAF_BYTES;
     default: return SMALL;
     }
+}
+
+/* A peer's tails count apart, so that its own uploads do not delay its confirmations. */
+static uint32_t *in_flight(struct dsdn_serve *s, const struct dsdn_job *job)
+{
+    return &s->peer_bytes[(2 * job->peer.slot) + (job->ask.kind == DSDN_ASK_TAIL)];
 }
 
 /* What costs the asker much less than the node is answered so often and no more.  Nobody gets more of it than
@@ -151,12 +158,11 @@ static enum dsdn_status admit(struct dsdn_serve *s, const uint8_t *frame, size_t
     if (status != DSDN_STATUS_OK || job->ask.kind == DSDN_ASK_PROVE) return status;
     if (challenges_too_often(s, job, from, now_ms)) return DSDN_STATUS_BUSY;
     uint32_t cost = cost_of(&job->ask);
-    if (s->counts.bytes_in_flight + cost > s->bytes_max ||
-        s->peer_bytes[job->peer.slot] + cost > s->peer_bytes_max)
+    if (s->counts.bytes_in_flight + cost > s->bytes_max || *in_flight(s, job) + cost > s->peer_bytes_max)
         return DSDN_STATUS_BUSY;
     job->cost = cost;
     s->counts.bytes_in_flight += cost;
-    s->peer_bytes[job->peer.slot] += cost;
+    *in_flight(s, job) += cost;
     return DSDN_STATUS_OK;
 }
 
@@ -176,7 +182,7 @@ void dsdn_serve_done(struct dsdn_serve *s, const struct dsdn_job *job)
 {
     if (!job->cost) return;
     s->counts.bytes_in_flight -= job->cost;
-    s->peer_bytes[job->peer.slot] -= job->cost;
+    *in_flight(s, job) -= job->cost;
 }
 
 /* ---- work ---- */
@@ -352,6 +358,10 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *s, const struct dsdn_job *job, 
         if (!dsdn_voucher_valid(s->genesis, job->ask.peer, job->peer.id, job->ask.signature))
             status = DSDN_STATUS_FORGED;
         w.reply.credit = job->credit;
+    } else if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_TAIL) {
+        if (!job->tail.is_answered) status = DSDN_STATUS_BAD_FRAME;
+        w.reply.tail = job->tail.answer;
+        w.reply.bytes.len = job->tail.len;
     } else if (status == DSDN_STATUS_OK) {
         status = now_ms > job->ask.deadline_ms ? DSDN_STATUS_LATE : dsdn_status_from(work(&w));
         have_fill(&w.reply.have);
@@ -366,8 +376,8 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *s, const struct dsdn_job *job, 
     w.reply.sequence = job->ask.sequence;
     uint32_t len = dsdn_reply_encode(&w.reply, out);
     if (job->sealed) dsdn_session_seal(job->peer.answers, out);
-    return len +
-           (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_GET ? (uint32_t)w.reply.bytes.len : 0);
+    const bool has_leaf = job->ask.kind == DSDN_ASK_GET || job->ask.kind == DSDN_ASK_TAIL;
+    return len + (status == DSDN_STATUS_OK && has_leaf ? (uint32_t)w.reply.bytes.len : 0);
 }
 
 /* ---- what is signed, drawn and owned ---- */

@@ -17,7 +17,7 @@
 #include "sinks/transfer/session.h"
 
 #define DSDN_SERVE_BYTES      (64u << 20) /* in flight, of all peers */
-#define DSDN_SERVE_PEER_BYTES (8u << 20)  /* in flight, of one peer */
+#define DSDN_SERVE_PEER_BYTES (8u << 20)  /* in flight, of one peer; as much again for its tails */
 
 /* What the server needs of the store and the log.  `chunk` is the key of a row; the program behind these
  * functions knows which content it names.  They are called by dsdn_serve_run, so from several threads at
@@ -71,7 +71,7 @@ struct dsdn_serve_options {
 };
 
 /* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`,
- * `status`, `held`, `declines`, `terms` and `credit`. */
+ * `status`, `held`, `declines`, `terms`, `credit` and `tail`. */
 struct dsdn_job {
     const struct dsdn_transfer_store *store; /* for this request; take sets the server's */
     struct dsdn_ask ask;           /* points into the frame, which stays valid until run is over */
@@ -82,6 +82,11 @@ struct dsdn_job {
     enum dsdn_decline declines; /* HELLO: the answer says that the node cannot store new chunks */
     enum dsdn_read_terms terms; /* GET */
     int64_t credit;             /* CREDIT */
+    struct {
+        bool is_answered; /* the caller has carried it out; otherwise it is refused */
+        uint8_t answer[DSDN_TAIL_ANSWER_BYTES];
+        uint32_t len; /* of the bytes that the caller has put behind the answer's place in the frame */
+    } tail;
     uint32_t cost; /* bytes that it counts for; 0: not admitted */
     struct dsdn_reply hello;
     uint8_t room[96]; /* what an answer to HELLO points to */

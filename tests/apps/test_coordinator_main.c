@@ -289,6 +289,7 @@ static const struct field fields[] = {
     PARSED("parameter"),
     PARSED("founder"),
     PARSED("validator"),
+    PARSED("operator"),
     PARSED("emergency"),
     RANGE("seed", sample.seed, 0, INT64_MAX),
     RANGE("events", sample.events, 1, 100000000),

@@ -3,7 +3,7 @@
    --wrap=space_give_up --wrap=space_visit --wrap=space_create --wrap=space_reached --wrap=bucket_settings
    --wrap=bucket_id --wrap=bucket_release --wrap=bucket_writable --wrap=bucket_configure
    --wrap=bucket_snapshot_create --wrap=client_bucket_history --wrap=client_commit_batch
-   --wrap=client_bucket_survey --wrap=client_bucket_verify
+   --wrap=client_bucket_survey --wrap=client_bucket_verify --wrap=client_space_damage
    --wrap=client_bucket_upkeep --wrap=clock_ticks --wrap=clock_time
    --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
    --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
@@ -22,6 +22,7 @@
 #include "client/buckets/bucket_history.h"
 #include "client/buckets/bucket_lock.h"
 #include "client/buckets/bucket_report.h"
+#include "client/buckets/damage.h"
 #include "client/files/car.h"
 
 /* The bucket "abc" has 5 copies, and CAROL as its second reader.  WRITER 1 is this machine. */
@@ -46,7 +47,8 @@ static int find(struct bucket **found, struct dsdn_error *error)
 INSTEAD(int, client_space_open,
         (struct dsdn * a, const struct client_space_options *o, struct client_space **opened, ERROR))
 {
-    (void)a, (void)why;
+    (void)why;
+    space.client = a;
     TRACE("opened %u", o->number);
     settings.writer.id[0] = (uint8_t)scripted("WRITER");
     memcpy(settings.readers[1], rig_key(CAROL), 32);
@@ -236,6 +238,15 @@ INSTEAD(int, client_bucket_verify, (struct client_space * s, struct bucket *b, s
     return __wrap_client_bucket_survey(s, b, u, why);
 }
 
+INSTEAD(const struct damage *, client_space_damage, (const struct client_space *s))
+{
+    static struct damaged_copy copies[] = {{.node = {0xee}}};
+    static struct damage met = {.copies = copies};
+    (void)s;
+    met.cnt = scripted("DAMAGED");
+    return &met;
+}
+
 INSTEAD(int, client_bucket_upkeep,
         (struct client_space * s, const char *name, enum upkeep_mode mode, struct upkeep_report *r, ERROR))
 {
@@ -307,6 +318,9 @@ static void history_and_upkeep_are_reported(void **unused)
          "\"snapshots\":[{\"name\":\"kept\",\"generation\":2,\"time_ms\":3000,\"root\""},
         {"bucket snapshot list abc --days 1", 1, "usage"},
         {"bucket verify abc", 0, "5 commits, 6 snapshots and 7 packs"},
+        {"DAMAGED=1 bucket verify abc", 6, "node ee0{14} has a damaged copy"},
+        {"bucket verify abc --restart", 1, "go with --read-data"},
+        {"bucket verify abc --read-data -o -", 1, "a local folder"},
         {"NEW=1 bucket verify abc", 6, "not in the log yet"},
         {"WEAK=1 bucket verify abc", 6, "such as 0{15}b"},
         {"MISSING=1 WEAK=2 bucket verify abc --json", 4,

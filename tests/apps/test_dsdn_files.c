@@ -12,12 +12,14 @@
    --wrap=folder_is_public --wrap=folder_share --wrap=client_quote_placement --wrap=client_space_quote
    --wrap=client_space_wait --wrap=client_space_turn --wrap=client_space_fund
    --wrap=client_space_flush --wrap=client_bucket_rewind --wrap=isatty --wrap=client_rent_loss_pending
-   --wrap=client_trail_add_subject */
+   --wrap=client_trail_add_subject --wrap=client_rescue_find --wrap=client_rescue_open
+   --wrap=client_rescue_close */
 /* The command line of dsdn: files and folders (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
 #include "client/files/names.h"
 #include "client/files/files.h"
+#include "client/buckets/bucket_recover.h"
 #include "client/buckets/space_quote.h"
 #include "client/money/rent.h"
 
@@ -107,7 +109,7 @@ INSTEAD(int, dsdn_get_status,
                                         .operators = 5,
                                         .challenged = 7,
                                         .passed = 6,
-                                        .verified = 1,
+                                        .verified = scripted("SAMPLED") ? scripted("SAMPLED") : 3,
                                         .unreachable = scripted("AWAY"),
                                         .repairing = scripted("REPAIRING"),
                                         .deleted = scripted("DELETED"),
@@ -183,7 +185,28 @@ INSTEAD(int, folder_receive, (struct folders * f, const struct folder_place *pla
 {
     (void)place;
     TRACE("receive (%s)", path);
+    f->totals.unchanged += scripted("EXPIRED");
     return scripted("REWIND") ? f->host.rewind(f->host.self, NULL, why) : DSDN_OK;
+}
+
+INSTEAD(void, client_rescue_close, (struct rescue * r))
+{
+    (void)r;
+}
+
+INSTEAD(int, client_rescue_find, (struct rescue * r, const char *name, ERROR))
+{
+    (void)r, (void)name, (void)why;
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_rescue_open, (struct rescue * r, const struct recover_options *options, ERROR))
+{
+    static struct found_seal seal;
+    (void)options, (void)why;
+    r->recovery.newest = &seal;
+    r->recovery.expired_cnt = scripted("EXPIRED");
+    return DSDN_OK;
 }
 
 INSTEAD(int, folder_get,
@@ -362,8 +385,9 @@ static void files_are_listed_checked_and_deleted(void **unused)
         {"list -l", 0, "1 1970-01-01T00:00:02Z current here|0 - unfinished|!lost"},
         {"list --all", 0, "77|!lost"},
         {"list --all -l", 0, "expired lost|!also shows expired"},
-        {"LOG_FAILS=IO list", 0, "cached names only"},
-        {"LOG_FAILS=INCOMPLETE list --json", 0, "\"cached\":true"},
+        {"LOG_FAILS=IO list", 6, "cached names only"},
+        {"LOG_FAILS=INCOMPLETE list --json", 6, "\"cached\":true"},
+        {"EXPIRED=2 bucket recover abc --before now -o back", 6, "receive (back)|no longer have 2 versions"},
         {"LOG_FAILS=IO list --all", 2, "!cached"},
         {"LOG_FAILS=ROOT list", 3, "!cached"},
         {"list -r", 1, "-r needs an address"},
@@ -380,13 +404,15 @@ static void files_are_listed_checked_and_deleted(void **unused)
         {"DELETED=1 status x", 0, "deleted by its owner|!held by"},
         {"DATA=8 COPIES=2 status x", 0, "code 8+2, 4 zones: 1 more"},
         {"DATA=8 status x", 0, "too few pieces"},
-        {"FAILS=PROOF verify x --owner CAROL", 3, "of CAROL verify=1|6 of 7 chunk replicas|1 of 3 copies"},
-        {"FAILS=INCOMPLETE DATA=8 verify x", 6, "6 of 7 pieces|0 more"},
+        {"SAMPLED=1 FAILS=PROOF verify x --owner CAROL", 3,
+         "of CAROL verify=1|6 of 7 chunk replicas passed a sample|1 of 3 copies"},
+        {"SAMPLED=2 verify x", 6, "the log lacks some of its copies"},
+        {"SAMPLED=1 FAILS=INCOMPLETE DATA=8 verify x", 6, "6 of 7 pieces|0 more"},
         {"FAILS=IO verify x", 2, "!passed"},
         {"verify x --min-days 101", 6, "--min-days 101"},
         {"list --key @CAROL", 0, "!also shows buckets"},
-        {"LOG_FAILS=IO list -l", 0, "ab0{62} 4 - unknown kept\n|begun  (not stored|!66"},
-        {"LOG_FAILS=IO list --json", 0, "\"state\":\"unknown\"|\"state\":\"unfinished\""},
+        {"LOG_FAILS=IO list -l", 6, "ab0{62} 4 - unknown kept\n|begun  (not stored|!66"},
+        {"LOG_FAILS=IO list --json", 6, "\"state\":\"unknown\"|\"state\":\"unfinished\""},
         {"FAILS=USAGE rm x --json", 1, "unfinished v  (not stored|\"versions\":[{"},
         {"status x", 0, "operators\n  chunk 8|node ab0{14}  zone z|!zone z\n0 of"},
         {"status x --json", 0, "\"replicas\":[{|\"copies_wanted\":3"},

@@ -9,7 +9,7 @@
 
 INSTEAD(int, s3_daemon_run, (const OPTIONS *o, ERROR))
 {
-    static const char *const acks[] = {[S3_ACK_AUTO] = "auto", [S3_ACK_SPOOL] = "spool", [S3_ACK_MIRROR] = "mirror",
+    static const char *const acks[] = {[S3_ACK_AUTO] = "auto", [S3_ACK_SPOOL] = "spool", [S3_ACK_NODES] = "nodes",
                                        [S3_ACK_LOG] = "log", [S3_ACK_SEALED] = "sealed"};
     TRACE("code=%u+%u", o->defaults.features.erasure.data, o->defaults.features.erasure.parity);
     TRACE("ack=%s aes=%d xchacha=%d", acks[o->ack],
@@ -45,6 +45,7 @@ static const struct field fields[] = {
     PARSED("volume-size DSDN_S3_VOLUME_SIZE"),
     PARSED("lock-max DSDN_S3_LOCK_MAX"),
     PLAIN("take-over", take_over),
+    PLAIN("accept-loss", accept_loss),
     PLAIN("oidc DSDN_S3_OIDC", oidc),
     PLAIN("oidc-roles DSDN_S3_OIDC_ROLES", oidc_roles),
     RANGE("gas-price DSDN_S3_GAS_PRICE", gas_price, 1, 1000000000),
@@ -97,14 +98,16 @@ static const struct command_line lines[] = {
     {"PREPARED=1 -d . --ca-file own.pem --copies 4", 0, "ca=own.pem|.copies=4"},
     {"PREPARED=1 -d bad", 1, "bad/ca.pem cannot be read|!ack=auto"},
     {"--ack sealed --lock-max 2y", 0, "ack=sealed|.lock_max_ms=63158400000"},
-    {"--ack mirror --lock-max 90d", 0, "ack=mirror|.lock_max_ms=7776000000"},
+    {"--ack mirror", 1, "--ack"},
+    {"--accept-loss", 1, "needs --take-over"},
+    {"--ack nodes --lock-max 90d", 0, "ack=nodes|.lock_max_ms=7776000000"},
     {"--lock-max 0", 1, "--lock-max"},
     {"--lock-max y", 1, "--lock-max"},
     {"--volume-size 8GiB --erasure 8+4", 0, "code=8+4|.defaults.features.volume_size=8589934592"},
     {"--volume-size 8GiB", 1, "volume"},
     {"--tier gold", 0, ".copies=4"},
     {"--tier bronze --ack spool --commit-every 3599", 0, ".copies=2"},
-    {"--tier bronze --commit-every 3600", 1, "RPO of 3600 seconds"},
+    {"--tier bronze --commit-every 3600", 0, ".copies=2"},
     {"--tier gold --copies 3", 1, "at least 4 copies"},
     {"--tier gold --erasure 8+2", 1, "at least 3 parity pieces"},
     {"--tier gold --ack spool", 1, "leave out --ack spool"},

@@ -102,14 +102,14 @@ async function options(verifier) {
   const empty = ['genesis', 'genesisFile', 'expectRoot', 'trustedHeader', 'require', 'from', 'to', 'timeout', 'mirrors']
     .flatMap((name) => ['', null, false].map((value) => ({[name]: value})));
   const misspelt = [{expectedRoot: other}, {'expect-root': other}, {assurance: 'canonical'}, {witness: undefined}, {toString: 1}, Object.create({root: other})];
-  for (const given of [...empty, ...misspelt, {expectRoot: []}, {to: 0}, {mirrors: ['']}, {signal: new AbortController()}, other, null, new Map()])
+  for (const given of [...empty, ...misspelt, {expectRoot: []}, {expectRoot: undefined}, {genesis: undefined}, {to: 0}, {mirrors: ['']}, {signal: new AbortController()}, other, null, new Map()])
     for (const method of ['verifyLog', 'reportLog']) await assert.rejects(verifier[method](log, given), refusal, JSON.stringify(given));
   await assert.rejects(verifier.checkProof(log, other, {genesis: other}), {...refusal, message: /^checkProof has no option "genesis"; it takes onProgress, signal$/});
   await assert.rejects(verifier.checkFile(log, other, {size: 1}), refusal);
   await assert.rejects(verifier.fetchFile('http://127.0.0.1:1', other, {name: 'a'}), refusal);
   for (const given of [{timeout: 0}, {timeout: NaN}, {require: 'all'}, {to: '2026-03-31-18:00'}]) assert.equal((await verifier.verifyLog(log, given)).error.code, 'USAGE');
-  const unset = await verifier.verifyLog(log, {...SIGNED, expectRoot: undefined, to: undefined, signal: undefined, mirrors: []});
-  assert.deepEqual([unset.ok, unset.warnings], [true, ['the option expectRoot is undefined, so it was not checked']]);
+  const unset = await verifier.verifyLog(log, {...SIGNED, to: undefined, signal: undefined, mirrors: []});
+  assert.deepEqual([unset.ok, unset.warnings], [true, []]);
   console.log('ok options');
 }
 

@@ -218,7 +218,7 @@ static void any_change_of_a_transaction_is_found(void **state)
     for (int format = 1; format <= 2; format++) {
         const char *vector = format == 1 ? "format1" : "format2";
         offer_transaction(vector, "unknown", "");
-        OK(fetch(vector, "hello", false));
+        OK(fetch(vector, "hello", format == 1));
         assert_int_equal(fetch("rsa", "", true), DSDN_E_SIGNATURE); /* valid, but for another ID */
         for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
             offer_transaction(vector, changes[i][0], changes[i][1]);
@@ -234,7 +234,7 @@ static void count_warning(void *cnt, enum dsdn_notice_level level, const char *t
     *(int *)cnt += level == DSDN_NOTICE_WARNING && strstr(text, "cut or extend");
 }
 
-static void only_format_1_is_warned_of(void **state)
+static void format_1_counts_as_unverified(void **state)
 {
     static int cnt;
     (void)state;
@@ -244,7 +244,9 @@ static void only_format_1_is_warned_of(void **state)
     OK(fetch("format2", "hello", false));
     assert_int_equal(cnt, 0);
     offer_transaction("format1", "unknown", "");
-    OK(fetch("format1", "hello", false));
+    assert_int_equal(fetch("format1", "hello", false), DSDN_E_UNVERIFIED);
+    assert_non_null(strstr(error.message, "--unverified"));
+    OK(fetch("format1", "hello", true));
     assert_int_equal(cnt, 1);
     client.options.notice = NULL;
 }
@@ -403,7 +405,7 @@ int main(void)
         cmocka_unit_test(amounts_are_exact),
         cmocka_unit_test(a_tag_cannot_add_a_header),
         cmocka_unit_test(any_change_of_a_transaction_is_found),
-        cmocka_unit_test(only_format_1_is_warned_of),
+        cmocka_unit_test(format_1_counts_as_unverified),
         cmocka_unit_test(data_comes_by_any_route),
         cmocka_unit_test(data_items_are_verified_or_refused),
         cmocka_unit_test(an_export_pays_once),

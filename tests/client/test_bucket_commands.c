@@ -91,13 +91,13 @@ static void ignore_root(const char *cid)
 
 static int import(const char *address, const char *path)
 {
-    return client_car_import(&w.space, &(struct car_job){address, path, true, ignore_root},
+    return client_car_import(&w.space, &(struct car_job){address, path, true, ignore_root, false},
                              &t.bucket.settings, &rig.error);
 }
 
 static int export_to(const char *path)
 {
-    return client_car_export(&w.space, &(struct car_job){"dsdn://test", path, true, NULL}, &rig.error);
+    return client_car_export(&w.space, &(struct car_job){"dsdn://test", path, true, NULL, false}, &rig.error);
 }
 
 static void assert_file(const char *path, const void *expected, size_t expected_len)

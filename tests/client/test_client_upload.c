@@ -15,6 +15,7 @@
 #include "client/files/probe.h"
 #include "client/files/spare.h"
 #include "client/files/upload.h"
+#include "client/files/upload_checks.h"
 #include "sinks/files/resume.h"
 #include "client/money/rent.h"
 
@@ -430,6 +431,22 @@ static void too_few_nodes_or_operators_cause_a_warning(void **unused)
     }
 }
 
+static void a_file_that_was_rewritten_meanwhile_is_no_success(void **unused)
+{
+    FILE *file = tmpfile();
+    struct stat before;
+    (void)unused;
+    assert_true(file && write(fileno(file), "one", 3) == 3 && fstat(fileno(file), &before) == 0);
+    succeeds(client_upload_check_unchanged(rig.client, "f", fileno(file), &before, no_error()));
+    before.st_mtim.tv_sec--;
+    fails(INCOMPLETE, "outdated or mixed",
+          client_upload_check_unchanged(rig.client, "f", fileno(file), &before, no_error()));
+    before.st_size--;
+    succeeds(client_upload_check_unchanged(rig.client, "f", fileno(file), &before, no_error()));
+    assert_has(rig.notices, "its first 2 bytes are stored");
+    assert_int_equal(fclose(file), 0);
+}
+
 static void any_change_is_progress(void **unused)
 {
     static const struct dsdn_upload_status changes[] = {{.read = 1},    {.sent = 1},   {.declared = 1},
@@ -501,6 +518,7 @@ int main(void)
         TEST(a_superseded_version_is_declared_again),
         TEST(a_resumed_upload_that_restarts_pays_for_its_new_object),
         TEST(too_few_nodes_or_operators_cause_a_warning),
+        TEST(a_file_that_was_rewritten_meanwhile_is_no_success),
         TEST(any_change_is_progress),
         TEST(the_files_of_a_workload_have_milestones_only_while_they_are_held_up),
         TEST(a_refusal_reaches_the_upload),

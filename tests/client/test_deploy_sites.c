@@ -139,6 +139,8 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f index.html; f id_rsa 'PRIVATE KEY-----'; f dsdn.yaml 'build_files: [id_rsa]'", "", NULL, "has a private key"},
         {"build '[ $1 = run ] || f node_modules/a; mkdir -p dist; cp node_modules/a dist/index.html';"
          "f package.json '{\"scripts\":{\"build\":\"x\"},\"devDependencies\":{}}'", "", "node_modules/a", NULL},
+        {"f index.html; printf 'version https://git-lfs.github.com/spec/v1\\noid sha256:%064d\\n' 0 >a.png", "", NULL,
+         "a.png is a pointer of Git LFS"},
         {"f index.html; f prod.env A=1", "", NULL, "prod.env: it seems to hold keys"},
         {"f index.html; f a.json '{\"private_key\": \"-----BEGIN'", "", NULL, "--force"}};
     for (size_t i = 0; i < COUNT(cases); i++) {

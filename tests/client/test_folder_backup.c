@@ -9,7 +9,7 @@
 
 enum { OWNER = 1234, GROUP = 5678, DAY_MS = 86400000 };
 
-static char address[2 * PATH_MAX];
+static char address[2 * PATH_MAX], last_snapshot[BUCKET_SNAPSHOT_NAME_MAX + 1];
 
 static uint64_t time_of_log(void *self)
 {
@@ -33,6 +33,7 @@ static uint64_t back_up(const char *name)
     word_list_add(&request.named.paths, "%s", address + strlen("dsdn://safe"));
     RIG_OK(backup_prepare(&job, &rig.error));
     RIG_OK(backup_run(&job, &rig.error));
+    memcpy(last_snapshot, job.snapshot, sizeof last_snapshot);
     backup_job_free(&job);
     backup_request_free(&request);
     folder_release(&place);
@@ -116,17 +117,95 @@ static void an_older_file_wins_but_a_source_that_is_gone_does_not(void **state)
     assert_int_equal(t.f.totals.deleted, 1);
 }
 
-static void a_running_database_draws_a_warning(void **state)
+/* ---- database servers ---- */
+
+static bool is_gap(const char *folder)
+{
+    char event[2 * PATH_MAX];
+    (void)snprintf(event, sizeof event, "F:%s/%s ", rig.dir.text, folder);
+    return strstr(t.events, event);
+}
+
+/* A server that the backup can see only by its lock. */
+static int lock_file(const char *path)
+{
+    const int fd = open(path, O_RDWR | O_CLOEXEC);
+    assert_int_equal(fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}), 0);
+    return fd;
+}
+
+static void a_running_database_keeps_its_last_copy(void **state)
 {
     (void)state;
-    put("in/pg/PG_VERSION", "15");
+    put("in/mysql/ibdata1", "whole");
+    put("in/mysql/ibtmp1", "of a crash");
+    put("in/snapshot/ibdata1", "whole");
+    put("in/pg/postmaster.pid", "1\n/");
     assert_int_equal(back_up("in"), 0);
-    assert_null(strstr(t.events, "W:pg/"));
-    put("in/pg/postmaster.pid", "1");
-    put("in/mysql/ibtmp1", "x");
+
+    put("in/mysql/ibdata1", "in use");
+    assert_false(unlink("in/mysql/ibtmp1"));
+    put("in/note", "new");
+    const int fd = lock_file("in/mysql/ibdata1");
+    assert_true(back_up("in/mysql") == 1 && is_gap("in/mysql"));
+    assert_true(back_up("in") == 1 && is_gap("in/mysql"));
+    assert_int_equal(down(address, "out"), DSDN_OK);
+    assert_string_equal(content("out/mysql/ibdata1"), "whole");
+    assert_string_equal(content("out/mysql/ibtmp1"), "of a crash");
+    assert_string_equal(content("out/note"), "new");
+    close(fd);
+
+    const int reader = open("in/mysql/ibdata1", O_RDONLY | O_CLOEXEC);
     assert_int_equal(back_up("in"), 0);
-    assert_non_null(strstr(t.events, "W:pg/postmaster.pid"));
-    assert_non_null(strstr(t.events, "W:mysql/ibtmp1"));
+    const int writer = open("in/mysql/ibdata1", O_WRONLY | O_CLOEXEC);
+    assert_true(back_up("in") == 1 && is_gap("in/mysql"));
+    assert_false(close(reader) || close(writer));
+}
+
+static void write_checkpoint(void)
+{
+    put("in/pg/base/1/new", "of a checkpoint");
+    set_time("in/pg/base/1", 1000000000 + (time_t)rig.net->state.sequence, 0);
+}
+
+static bool has_snapshot(const char *name)
+{
+    struct bucket_history h = {0};
+    struct folder_place place;
+    int rc;
+    RIG_OK(begin("dsdn://safe", 0, &place));
+    FOLDER_AWAIT(rc, &t.f, &rig.error, bucket_history_read(place.bucket, &h, &rig.error));
+    const bool has = !rc && backup_snapshot_at(&h, name, 0);
+    bucket_history_free(&h);
+    folder_release(&place);
+    return has;
+}
+
+/* The night with the whole copy is incomplete for another reason, so only the database keeps it. */
+static void nights_in_which_a_database_changes_do_not_displace_its_whole_copy(void **state)
+{
+    char whole[sizeof last_snapshot], mixed[sizeof last_snapshot];
+    (void)state;
+    put("in/pg/global/pg_control", "whole");
+    put("in/pg/base/1/table", "rows");
+    put("in/mysql/ibdata1", "in use");
+    const int fd = lock_file("in/mysql/ibdata1");
+    assert_true(back_up("in") == 1 && !is_gap("in/pg"));
+    memcpy(whole, last_snapshot, sizeof whole);
+
+    t.on_fund = write_checkpoint;
+    for (int night = 0; night < 3; night++) {
+        rig.net->time_ms += UINT64_C(40) * DAY_MS;
+        put("in/pg/base/1/table", &"more rows"[night]);
+        assert_true(back_up("in") == 2 && is_gap("in/pg"));
+        if (!night) memcpy(mixed, last_snapshot, sizeof mixed);
+    }
+    assert_true(has_snapshot(whole) && !has_snapshot(mixed));
+
+    t.on_fund = NULL;
+    assert_true(back_up("in") == 1 && !is_gap("in/pg"));
+    assert_false(has_snapshot(whole));
+    close(fd);
 }
 
 static void only_old_unlocked_backups_with_a_successor_expire(void **state)
@@ -170,7 +249,8 @@ int main(void)
         TEST(special_bits_and_attributes_come_back),
         TEST(a_file_that_another_user_has_put_there_gains_no_privilege),
         TEST(an_older_file_wins_but_a_source_that_is_gone_does_not),
-        TEST(a_running_database_draws_a_warning),
+        TEST(a_running_database_keeps_its_last_copy),
+        TEST(nights_in_which_a_database_changes_do_not_displace_its_whole_copy),
         cmocka_unit_test(only_old_unlocked_backups_with_a_successor_expire),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

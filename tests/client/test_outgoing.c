@@ -281,13 +281,17 @@ static void a_public_run_is_refused_and_a_private_one_warned(void **state)
 static void a_base_is_checked_before_it_is_published(void **state)
 {
     (void)state;
-    shell("f" CONTAINER "srv/a at-home-1; f" CONTAINER "srv/.env A=1; f ../.env KEY=at-home-1");
+    shell("f" CONTAINER "srv/a at-home-1; f ../.env KEY=at-home-1");
     const struct local_image image = {.layers = {layer_in("container")}, .layer_cnt = 1};
     *warnings = 0;
     expect_said("base", outgoing_check_base(&client, &image, false, &why), true,
                 "/srv/a has the value of KEY");
     expect_said("forced", outgoing_check_base(&client, &image, true, &why), false, "/srv/a has the value");
-    assert_non_null(strstr(warnings, "/srv/.env: it seems"));
+
+    shell("f" CONTAINER "srv/.env A=1");
+    const struct local_image copied = {.layers = {layer_in("container")}, .layer_cnt = 1};
+    expect_said("copied", outgoing_check_base(&client, &copied, false, &why), true, "/srv/.env: it seems");
+    expect_said("forced", outgoing_check_base(&client, &copied, true, &why), false, "/srv/.env: it seems");
 }
 
 /* ---- layers ---- */

@@ -19,6 +19,7 @@
     "package.json", ("{\"dependencies\": {\"express\": \"*\"}, \"scripts\": {" scripts "}}")
 #define YAML "dsdn.yaml"
 #define DJANGO    "manage.py", "execute_from_command_line(argv)", "wsgi.py", "app = get_wsgi_application()"
+#define LFS_POINTER "version https://git-lfs.github.com/spec/v1\noid sha256:4d7a214614ab2935c943f9e0ff69d22eadbb8f32b1258daaa5e2ca24d17e2393\nsize 9\n"
 #define GO_MAIN   "package main\nfunc main() {\n"
 #define GO_SERVING GO_MAIN "http.ListenAndServe(a, nil)\n"
 #define GO_SERVER (GO_SERVING)
@@ -46,7 +47,9 @@ static const struct {
     {"service django gunicorn|*'shop.wsgi:application'",
      {"manage.py", "", "shop/__init__.py", "", "shop/wsgi.py", "application = get_wsgi_application()", "shop/settings.py", "BASE / 'db.sqlite3'"}},
     {"service|*(Python): python3 './web.py'", {"web.py", "server.serve_forever()", "util.py", ""}},
-    {"service django whitenoise gunicorn prelude=*'manage.py' migrate collectstatic; |*|warning: s.py sets DEBUG*", {DJANGO, "s.py", "DEBUG = True\nA = ['django.contrib.staticfiles']"}},
+    {"service django whitenoise gunicorn prelude=*'manage.py' migrate collectstatic; |*|warning: s.py: it sets DEBUG*", {DJANGO, "s.py", "DEBUG = True\nA = ['django.contrib.staticfiles']"}},
+    {"s.py: it sets DEBUG*--force*", {DJANGO, "s.py", "DEBUG = True", YAML, "visibility: public"}},
+    {"logo.png is a pointer of Git LFS*--force*", {"main.py", FLASK, "logo.png", LFS_POINTER}},
     {"service * prelude=*'manage.py' collectstatic;  release=python manage.py migrate|*", {DJANGO, "Procfile", "release: uv run --frozen python manage.py migrate"}},
     {"service streamlit|*(Streamlit): python3 -m streamlit run './streamlit_app.py' *", {"streamlit_app.py", "import streamlit as st", "util.py", ""}},
     {"batch|*'./main.py'", {"main.py", "", "dashboard.py", "import streamlit as st"}},
@@ -188,6 +191,7 @@ static void detection(void **state)
         if (p.is_ambiguous && sources_find(&p.sources, "was-batch"))
             rc = recipe_keep_type(&p, INTENT_BATCH, &error);
         if (!rc) recipe_describe(&p);
+        if (!rc && p.intent.type == INTENT_SERVICE) rc = recipe_check_sources(&p, &error);
         if (strcmp(projects[i].files[0], "was-built") == 0)
             recipe_keep_build(
                 &p, (struct dsdn_view){(const uint8_t *)projects[i].files[1], strlen(projects[i].files[1])});

@@ -14,6 +14,8 @@
 
 #include "client/deploy/service/contact.h"
 #include "client/work/privacy.h"
+#include "roles/book/book.h"
+#include "views/address.h"
 
 enum { SLOT_PRICE = TOKEN / 20, HOURS = 48, SLOT_MB = 512, COMMIT_FEE = TOKEN / 1000 };
 
@@ -32,7 +34,19 @@ static void init(struct owned *s, const char *name)
     owned_remember(s, false);
 }
 
-/* Each node is dearer than the one before. */
+static void recommend(int number, bool is_listed)
+{
+    char name[dsdn_sys_KEY_LEN_parameter] = "";
+    struct dsdn_state *s = rig_state();
+    dsdn_operator_parameter(rig_key(OPERATOR_0 + number), name);
+    succeeds(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_parameter], 1, no_error()));
+    uint32_t row = dsdn_sys_parameter_find(s, (const uint8_t *)name);
+    if (row == DSDN_NO_ROW) row = dsdn_sys_parameter_insert(s, (const uint8_t *)name);
+    dsdn_sys_parameter_edit(s, row)->value = is_listed;
+    dsdn_state_settle(s);
+}
+
+/* Each node is dearer than the one before, and all operators are recommended. */
 static int set_up_market(void **unused)
 {
     int rc = set_up(unused);
@@ -48,6 +62,7 @@ static int set_up_market(void **unused)
         e.memory_mb = SLOT_MB;
         rig_event(NODE_0 + i, dsdn_EVENT_worker_declared, &e);
         rig_event(NODE_0 + i, dsdn_EVENT_offer_posted, &offer);
+        recommend(i, true);
     }
     init(&shop, "shop");
     init(&blog, "blog");
@@ -65,7 +80,7 @@ static void place(struct owned *s)
 {
     succeeds(owned_choose(s, &plan, no_error()));
     succeeds(owned_buy(s, &plan, no_error()));
-    s->listed = s->deployment.service;
+    s->listed = s->recorded = s->deployment.service;
     succeeds(owned_cancel_unlisted(s, no_error()));
 }
 
@@ -354,6 +369,199 @@ static void the_nodes_of_a_record_with_an_earlier_key_count_as_holders(void **un
     assert_memory_equal(owned_former_holder(&shop), rig_key(NODE_0), 32);
 }
 
+/* ---- operators ---- */
+
+#define ON(...)                                                                                              \
+    (&(struct privacy){.on = (const char *[]){__VA_ARGS__},                                                  \
+                       .on_cnt = sizeof((const char *[]){__VA_ARGS__}) / sizeof(char *)})
+
+static int question_cnt, agreeing_cnt;
+
+static bool answer(void *self, const char *question)
+{
+    (void)self;
+    assert_has(question, "could read the code, the secrets and the data");
+    return question_cnt++ < agreeing_cnt;
+}
+
+/* In sets of nodes or operators, each has the bit of its number. */
+static void recommend_only(unsigned set)
+{
+    for (int i = 0; i < NODES; i++) recommend(i, set >> i & 1);
+}
+
+static unsigned places_of(const struct owned *s)
+{
+    unsigned set = 0;
+    for (int i = 0; i < NODES; i++) set |= (unsigned)owned_lists(&s->listed, rig_key(NODE_0 + i)) << i;
+    return set;
+}
+
+static unsigned successors_of(const struct owned *s)
+{
+    uint8_t order[32];
+    unsigned set = 0;
+    owned_order(s, order);
+    for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) {
+        const struct dsdn_row_renewal *r = service_renewal(rig_state(), order, place);
+        for (int i = 0; r && i < NODES; i++)
+            set |= (unsigned)dsdn_renewal_accepts(rig_state(), r, rig_key(NODE_0 + i), chain.time_ms) << i;
+    }
+    return set;
+}
+
+static void the_cheapest_stranger_gets_neither_the_service_nor_a_succession(void **unused)
+{
+    (void)unused;
+    recommend_only(0);
+    succeeds(client_consent_record(rig.client, NULL, no_error())); /* `any`, for private runs */
+    fails(USAGE, "`dsdn deploy --on NODE`", owned_choose(&shop, &plan, no_error()));
+    recommend_only(0b110);
+    place(&shop);
+    assert_int_equal(places_of(&shop), 0b110);
+    assert_int_equal(successors_of(&shop), 0b110);
+    recommend_only(0b001); /* the renewals follow the list, and keep the present nodes */
+    assert_int_equal(successors_of(&shop), 0b111);
+}
+
+static void on_protocol_7_renewals_name_the_nodes_of_the_chosen_operators(void **unused)
+{
+    (void)unused;
+    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(7, 0, 0);
+    place(&shop);
+    assert_int_equal(successors_of(&shop), 0b111);
+    const uint64_t nonce = nonce_of(BOB);
+    succeeds(owned_cancel_unlisted(&shop, no_error()));
+    assert_int_equal(nonce_of(BOB), nonce);
+    recommend_only(0b011);
+    succeeds(owned_cancel_unlisted(&shop, no_error()));
+    assert_int_equal(successors_of(&shop), 0b011);
+}
+
+static void an_answer_holds_for_other_services_private_runs_and_other_machines(void **unused)
+{
+    (void)unused;
+    recommend_only(0);
+    shop.options.ask = answer;
+    question_cnt = agreeing_cnt = 0;
+    fails(INTERRUPTED, "no node got the service", owned_choose(&shop, &plan, no_error()));
+    assert_false(client_consent_is_recorded(rig.client, rig_key(NODE_0)));
+    recommend_only(0b100);
+    shop.has_declined = false;
+    agreeing_cnt = 2;
+    place(&shop);
+    assert_int_equal(question_cnt, 2);
+    assert_int_equal(places_of(&shop), 0b101);
+    assert_int_equal(successors_of(&shop), 0b101);
+    assert_true(client_consent_is_recorded(rig.client, rig_key(NODE_0)));
+    const struct consent stored = client_consent_read(shop.version.on);
+    assert_true(client_consent_allows(rig.client, &stored, rig_key(NODE_0)));
+    place(&blog);
+    assert_int_equal(places_of(&blog), 0b101);
+    blog.options.privacy = ON("recommended");
+    place(&blog);
+    assert_int_equal(places_of(&blog), 0b100);
+}
+
+static void operators_are_named_by_address_or_digits(void **unused)
+{
+    char address[ADDRESS_TEXT_LEN], digits[17];
+    (void)unused;
+    dsdn_hex_encode(rig_key(OPERATOR_0 + 2), 8, digits);
+    shop.options.privacy = ON("any", digits);
+    fails(USAGE, "cannot be combined", owned_choose(&shop, &plan, no_error()));
+    shop.options.privacy = ON("everybody");
+    fails(USAGE, "--on takes", owned_choose(&shop, &plan, no_error()));
+    shop.options.privacy = ON(address_text(rig_key(NODE_0), address));
+    fails(NOT_FOUND, "no node or operator", owned_choose(&shop, &plan, no_error()));
+    shop.options.privacy = ON(address_text(rig_key(OPERATOR_0 + 1), address), digits);
+    place(&shop);
+    assert_int_equal(places_of(&shop), 0b110);
+    assert_int_equal(successors_of(&shop), 0b110);
+}
+
+/* As release 0.5.0 has left it. */
+static void place_without_choice(void)
+{
+    recommend_only(0);
+    shop.options.privacy = ON("any");
+    place(&shop);
+    assert_int_equal(successors_of(&shop), 0b111);
+    shop.options.privacy = NULL;
+    memset(shop.version.on, 0, sizeof shop.version.on);
+    shop.deployed = true;
+}
+
+static void a_service_of_unchosen_operators_is_renewed_but_gets_nothing_new(void **unused)
+{
+    char address[ADDRESS_TEXT_LEN];
+    (void)unused;
+    place_without_choice();
+    owned_warn_of_operators(&shop);
+    assert_has(rig.notices, address_text(rig_key(OPERATOR_0 + 1), address));
+    assert_has(rig.notices, "any node can become a successor");
+    succeeds(owned_limit_renewals(&shop, no_error()));
+    assert_int_equal(successors_of(&shop), 0b011);
+    succeeds(owned_check_places(&shop, OWNED_NOTHING_NEW, no_error()));
+    fails(USAGE, "was never chosen", owned_check_places(&shop, OWNED_NEW_CONTENT, no_error()));
+    fails(USAGE, "`dsdn service renew shop --on NODE`", owned_choose(&shop, &plan, no_error()));
+    recommend_only(0b100);
+    shop.only_renews = true;
+    place(&shop);
+    assert_int_equal(places_of(&shop), 0b011);
+    shop.only_renews = false;
+    place(&shop);
+    assert_int_equal(places_of(&shop), 0b100);
+    assert_int_equal(successors_of(&shop), 0b100);
+}
+
+static void no_renewal_leads_a_new_description_to_a_node_that_is_left(void **unused)
+{
+    (void)unused;
+    shop.deployment.intent.priority = INTENT_LOW;
+    place(&shop);
+    rig_pass(1000);
+    shop.deployment.intent.priority = INTENT_NORMAL;
+    place_without_choice(); /* the standby has the later contract */
+    recommend_only(0b001);
+    succeeds(owned_choose(&shop, &plan, no_error()));
+    succeeds(owned_buy(&shop, &plan, no_error()));
+    struct service_listing followed = shop.deployment.service;
+    service_listing_follow(rig_state(), &followed);
+    assert_true(shop.deployment.service.place_cnt == 1 && owned_lists(&followed, rig_key(NODE_0 + 1)));
+    succeeds(owned_limit_renewals(&shop, no_error()));
+    followed = shop.deployment.service;
+    service_listing_follow(rig_state(), &followed);
+    assert_false(owned_lists(&followed, rig_key(NODE_0 + 1)));
+    assert_int_equal(successors_of(&shop), 0b001);
+}
+
+static void an_unchosen_node_gets_only_the_secrets_that_it_has(void **unused)
+{
+    static uint8_t stored[] = "KEY=new";
+    struct service_description running = {.body.secrets = {(const uint8_t *)"KEY=old", sizeof "KEY=old"}};
+    (void)unused;
+    shop.deployment.intent.priority = INTENT_LOW;
+    place(&shop);
+    recommend_only(0);
+    shop.secrets = (struct dsdn_buffer){.bytes = stored, .len = sizeof stored};
+    shop.running = &running;
+    succeeds(with_node(contact_announce));
+    assert_string_equal((const char *)received->body.secrets.bytes, "KEY=old");
+    service_description_free(received);
+
+    /* The log has put it in the place of a lost node.  That it claims to serve proves nothing. */
+    received = NULL;
+    shop.recorded.place_cnt = 0;
+    shop.has_live_holder = false;
+    shop.generation = 0;
+    reported.probe.role = SERVICE_SERVING;
+    fails(USAGE, "was never chosen", with_node(contact_announce));
+    assert_null(received);
+    shop.only_renews = true;
+    fails(INCOMPLETE, "--on", owned_choose(&shop, &plan, no_error()));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_market, tear_down)
@@ -370,6 +578,13 @@ int main(void)
         TEST(the_node_gets_a_newer_description_and_is_awaited_at_the_end),
         TEST(only_a_node_that_says_so_allows_calls),
         TEST(the_nodes_of_a_record_with_an_earlier_key_count_as_holders),
+        TEST(the_cheapest_stranger_gets_neither_the_service_nor_a_succession),
+        TEST(on_protocol_7_renewals_name_the_nodes_of_the_chosen_operators),
+        TEST(an_answer_holds_for_other_services_private_runs_and_other_machines),
+        TEST(operators_are_named_by_address_or_digits),
+        TEST(a_service_of_unchosen_operators_is_renewed_but_gets_nothing_new),
+        TEST(no_renewal_leads_a_new_description_to_a_node_that_is_left),
+        TEST(an_unchosen_node_gets_only_the_secrets_that_it_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

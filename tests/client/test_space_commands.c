@@ -165,13 +165,13 @@ static int import(const char *hex, bool replace)
     uint8_t bytes[128];
     assert_true(dsdn_hex_decode(hex, strlen(hex) / 2, bytes));
     spew("in.car", bytes, strlen(hex) / 2);
-    return client_car_import(&w.space, &(struct car_job){"dsdn://test/p", "in.car", replace, on_root},
+    return client_car_import(&w.space, &(struct car_job){"dsdn://test/p", "in.car", replace, on_root, false},
                              &t.bucket.settings, &rig.error);
 }
 
 static int export_to(const char *path, bool replace)
 {
-    return client_car_export(&w.space, &(struct car_job){"dsdn://test/p/", path, replace, NULL}, &rig.error);
+    return client_car_export(&w.space, &(struct car_job){"dsdn://test/p/", path, replace, NULL, false}, &rig.error);
 }
 
 static void a_car_file_is_checked_in_both_directions(void **state)
@@ -364,7 +364,7 @@ static void names_ports_and_links_are_checked(void **state)
     RIG_OK(import(CAR_HEADER BLOCK(61, 61), true));
     dsdn_hex_encode(id, 32, hex);
     (void)snprintf(url, sizeof url, "dsdn://%s/%s", hex, hex);
-    assert_int_equal(client_car_import(&w.space, &(struct car_job){url, "in.car", false, NULL},
+    assert_int_equal(client_car_import(&w.space, &(struct car_job){url, "in.car", false, NULL, false},
                                        &t.bucket.settings, &rig.error),
                      DSDN_E_NOT_FOUND);
     assert_int_equal(up(".", url), DSDN_E_NOT_FOUND);
@@ -566,7 +566,7 @@ static void a_long_export_can_be_interrupted(void **unused)
     assert_true(dsdn_hex_decode(CAR_HEADER BLOCK(61, 61), 34, car));
     for (size_t at = 34; at < sizeof car; at++) car[at] = car[at - 7];
     spew("in.car", car, sizeof car);
-    RIG_OK(client_car_import(&w.space, &(struct car_job){"dsdn://test/p", "in.car", false, on_root},
+    RIG_OK(client_car_import(&w.space, &(struct car_job){"dsdn://test/p", "in.car", false, on_root, false},
                              &t.bucket.settings, &rig.error));
     w.turn_rc = DSDN_E_INTERRUPTED;
     assert_int_equal(export_to("out.car", false), DSDN_E_INTERRUPTED);

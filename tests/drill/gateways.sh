@@ -99,12 +99,6 @@ event_an_s3_gateway_cannot_commit() {
     alerts DsdnS3CannotPay web.s3
     play 1 laptop TOKENS=50000
     await writes || fail "the write is still refused: $(cat out)"
-    must web 'mkdir -p /srv/dsdn-s3/mirror; mount -t tmpfs none /srv/dsdn-s3/mirror'
-    install_as mirror-of-an-s3-gateway web
-    reaches web.s3 dsdn_s3_mirror_failing 0
-    must web 'chmod 0 /srv/dsdn-s3/mirror'
-    alerts DsdnS3MirrorFails web.s3
-    must web 'chmod 700 /srv/dsdn-s3/mirror'
     resolved web.s3
     must web 'systemctl stop dsdn-s3'
     rm monitoring/targets/web.s3.yml

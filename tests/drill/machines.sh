@@ -18,7 +18,7 @@ install_package() {
 # at MACHINE SCRIPT [NAME=VALUE...]: as root, in /root.
 at() {
     timeout "$patience" nsenter --target "${init[$1]}" --mount --uts --ipc --net --pid --cgroup \
-        env -i -C /root HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin "${@:3}" bash -e -c "$2" </dev/null
+        env -i -C /root HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin DA_ALLOW_PLAIN_HTTP=1 "${@:3}" bash -e -c "$2" </dev/null
 }
 must() { at "$@" >out 2>&1 || fail "on $1: $2: $(tail -20 out)"; }
 

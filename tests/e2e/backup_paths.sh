@@ -111,3 +111,22 @@ cmp replaced "before$work/srv/new" && diff -r disk "before$work/srv/disk" || fai
 night 0
 names_only
 refuses 0 "still has its patterns" dsdn backup moved dsdn://web --drop srv --nightly --dry-run --quiet
+
+# ---- a running database is a gap, but a copy of its folder is none ----
+mkdir -p srv/pg/global && echo whole >srv/pg/global/pg_control
+night 0
+coproc server { cd srv/pg && echo "$BASHPID" >postmaster.pid && echo && read -r; }
+read -r <&"${server[0]}"
+echo mixed >srv/pg/global/pg_control && cp -a srv/pg srv/snapshot
+night 6
+says pg_dumpall err
+sed -i '/1 of the files failed/d' err
+names_only srv/pg srv/pg
+refuses 6 pg_dumpall dsdn backup --check dsdn://web
+refuses 6 "$work/srv/pg: in the backup" dsdn restore "dsdn://web$work/srv" databases --at "$(newest)" --home laptop
+[ "$(cat databases/{pg,snapshot}/global/pg_control | xargs)" = "whole mixed" ] || fail "the wrong copies are stored"
+refuses 6 pg_dumpall dsdn backup moved/pg dsdn://only ${engine:+"${engine[@]}"}
+refuses 6 pg_dumpall dsdn backup --check dsdn://only
+echo >&"${server[1]}"
+wait "$!"
+night 0

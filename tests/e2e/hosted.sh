@@ -50,6 +50,8 @@ find_roles() {
     [[ -n $active && -n $standby ]]
 }
 settle() { await find_roles || fail "no active node and standby"; }
+is_paired() { service_on "$standby" && file_has '"synced":"standby"' status; }
+await_pair() { await is_paired || fail "the standby has not caught up: $(<status)"; } # of a program that syncs
 term() { service_on "$1" && number term status; } # N
 
 visit() { answer=$(curl -fs -m 5 --noproxy '*' "$url${1:-/}"); } # [PATH]

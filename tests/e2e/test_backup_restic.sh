@@ -61,6 +61,15 @@ ends 0 dsdn backup mail dsdn://plain
 says "1 file copied" err
 refuses 1 "needs one of its own" dsdn backup mail dsdn://plain --with restic
 
+# ---- a snapshot that was made again with other files is restored, but is no success ----
+ends 0 dsdn bucket snapshot list plain --json
+night=$(jq -r '.details.snapshots[0].name' out)
+ends 0 dsdn bucket snapshot delete plain "$night"
+ends 0 dsdn upload tools/restic "dsdn://plain$work/mail/planted"
+ends 0 dsdn bucket snapshot create plain "$night"
+refuses 6 "has other files than its run has stored; --at" dsdn restore dsdn://plain altered
+[ -e "altered$work/mail/inbox" ] || fail "the altered snapshot is not restored"
+
 # ---- two nights ----
 RESTIC_PASSWORD_FILE=/dev/null ends 0 dsdn backup server mail dsdn://web --with restic --lock 2d --yes --exclude '*.tmp' --nightly
 mv server/photos server/archive && add_row
@@ -68,6 +77,7 @@ ends 0 dsdn backup --plan web --json
 (($(number bytes out) < 100000)) || fail "the second night has stored too much: $(<out)"
 ends 0 dsdn backup --check web --home laptop
 says "locked in the log" out
+refuses 6 "no file was measured" env PATH="$DSDN_BIN" dsdn backup --check web --home laptop
 restores 0 2
 refuses 1 "without --delete" dsdn restore "dsdn://web$work/server" part --delete
 FAULTY=yes refuses 6 "is not JSON" dsdn restore "dsdn://web$work/server" faulty

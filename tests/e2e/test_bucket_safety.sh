@@ -124,6 +124,8 @@ ends 0 dsdn ls --home laptop
 says "dsdn ls --space 2" err
 
 # ---- without the nodes or the log, nothing is confirmed ----
+kill_gateway
+DSDN_S3_ACK=spool start_gateway prepared
 for node in 1 2 3 4; do "$run" kill $node; done
 ends 0 dsdn get dsdn://other/sub/thesis -o - --space 2 # from the cache
 ends 2 dsdn bucket verify other papers --space 2 --timeout 3

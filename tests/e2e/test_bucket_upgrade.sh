@@ -86,7 +86,7 @@ is_paid_for 390 || fail "the rent was not renewed"
 is_outdated dsdn sync first dsdn://files --days 500 --home other
 is_paid_for 490 || fail "a refused sync has not paid the rent"
 
-launch s3 dsdn-s3 --data user/s3 --poll 50 --listen 127.0.0.1:23130
+launch s3 dsdn-s3 --data user/s3 --poll 50 --ack spool --listen 127.0.0.1:23130
 await s3 objects/key >out 2>err || { fail "the gateway: $(tail -3 s3.err)"; exit 1; }
 says spooled
 ends 22 s3 objects/key -X PUT -d refused

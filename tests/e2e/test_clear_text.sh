@@ -1,6 +1,6 @@
 #!/bin/bash
-# Every program warns once when it sends its token over http:// to another host.  The other host is a second address of the
-# loopback interface in a network namespace; the test is skipped where it cannot create one.
+# No program sends its token over http:// to another host unless that is accepted, and then each warns once.  The other host is a
+# second address of the loopback interface in a network namespace; the test is skipped where it cannot create one.
 # usage: test_clear_text.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/harness.sh
@@ -12,12 +12,13 @@ fi
 ip link set lo up && ip addr add 192.0.2.1/32 dev lo || exit 1
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-work=$(mktemp -d)
+work=$(mktemp -d) example=$(realpath "$(dirname "$0")/../../examples/celestia-network")
 remote_pid='' local_pid='' pid=''
 trap 'clean_up $pid $remote_pid $local_pid' EXIT
 cd "$work" || exit 1
 export PATH=$1:$PATH HOME=$work
 unset DA_AUTH_TOKEN
+export DA_ALLOW_PLAIN_HTTP=1
 
 # Two nodes of one chain.
 devnet=(dsdn-devnet --blocks submit --first-blocks 3 --time-step 100 --genesis-time "$(date -u -d "-10 seconds" +%FT%TZ)")
@@ -33,11 +34,16 @@ warning="the token is sent in clear text to $remote,"
 warned_once() { # warned_once PROGRAM
     [ "$(cat out err | grep -cF "$warning")" = 1 ] || fail "$1 does not warn exactly once: $(head -c 600 err)"
 }
+is_refused() { # is_refused COMMAND...: without the variable
+    DA_ALLOW_PLAIN_HTTP='' refuses 1 "the token would go to $remote unencrypted" timeout "$patience" "$@" </dev/null
+}
 command_warns() { # command_warns COMMAND...: whatever its exit status
+    [ "$1" = dsdn ] || is_refused "$@" # a home is checked when it is set up
     timeout "$patience" "$@" >out 2>err </dev/null
     warned_once "$*"
 }
 daemon_warns() { # daemon_warns COMMAND...
+    is_refused "$@"
     : >err
     "$@" >out 2>err </dev/null &
     pid=$!
@@ -54,13 +60,17 @@ command_warns dsdn-coordinator init --network test --key key --chain-id devnet-1
 network=(--genesis genesis.json --token-file token.read)
 command_warns dsdn-replay --verify "celestia:$remote" "${network[@]}"
 command_warns dsdn-replay --verify "celestia:$near" "${network[@]}" --witness "$remote#token-file=token.read"
+is_refused dsdn-replay doctor "celestia:$remote" "${network[@]}"
 ends 6 dsdn-replay doctor "celestia:$remote" "${network[@]}"
 says "$warning"
 ends 6 dsdn-replay doctor "celestia:$near" "${network[@]}" --witness "$remote#token-file=token.read"
 says "$warning"
 command_warns dsdn-replay record "celestia:$remote" "${network[@]}" -o log.dsdn
+DA_ALLOW_PLAIN_HTTP='' refuses 6 "would go to $remote" dsdn-replay --verify "$example/log.dsdn" --genesis "$example/genesis.json" \
+    --witness "$remote#token-file=token.read"
+is_refused dsdn init --home home "${network[@]}" --da "$remote" --coordinator http://127.0.0.1:1
 ends 0 dsdn init --home home "${network[@]}" --da "$remote" --coordinator http://127.0.0.1:1
-command_warns dsdn balance --home home
+DA_ALLOW_PLAIN_HTTP='' command_warns dsdn balance --home home
 command_warns dsdn-validator takeover "${network[@]}" --da "$remote" --data takeover --others quorum:127.0.0.1:1 --authority "$(printf '%064d' 0)"
 
 ends 0 dsdn-node init --data node --genesis genesis.json --zone a --address 127.0.0.1:45840 --capacity 1

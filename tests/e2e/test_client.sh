@@ -116,6 +116,8 @@ ends 0 dsdn get third -o back -q
 cmp -s third back || fail "get without any DA layer"
 grep -q "using the local log, which is [0-9]* [a-z]* old" err || fail "no age of the log: $(cat err)"
 refuses 6 "the coordinator has later changes" dsdn get second -o - --home stale
+refuses 6 "may be out of date" dsdn get third -o unconfirmed --coordinator "http://127.0.0.1:$(free_port)"
+cmp -s third unconfirmed || fail "a download that nobody confirms is not made"
 refuses 2 "AGAIN" dsdn rm third --timeout 3
 cp -a user behind && rm -r behind/follow && cp -a stale/follow behind # this copy of the log is older than what the home has shown
 refuses 6 "the result would be out of date" dsdn get first -o - --home behind --timeout 4
@@ -134,5 +136,5 @@ says "0 of 1 copies, 0 zones: the others are on nodes that do not respond"
 says "unreachable  node"
 wait $verify
 [ $? = 3 ] || fail "verify of a silent node: $(cat verify)"
-says "0 of 1 copies of the file are confirmed" verify
+says "a sample of one block each: 0 of 1 copies of the file" verify
 exit $failed

@@ -40,6 +40,8 @@ says "No module named 'absent_module'" err
 pays_for 0
 
 echo "== secrets, before the first deployment"
+echo 'URL=pg://app:$PASSWORD@db' >counter/.env
+refuses 1 "single quotes" dsdn secret set counter --from counter/.env
 printf 'GREETING="Good day"\nSPARE=1\n' >counter/.env
 ends 0 dsdn secret set counter --from counter/.env
 ends 0 elsewhere secret list counter --json
@@ -131,6 +133,8 @@ active=$(jq -r '.details.services[0].nodes[] | select(.role == "serving").node' 
 for n in 1 2 3 4; do
     [ "$(dsdn key "$dev/node-$n/key")" != "$active" ] || dead=$n
 done
+is_paired() { dsdn service status counter --json >out 2>err && [ "$(jq -r .details.synced out)" = standby ]; }
+await is_paired || fail "the standby has not caught up: $(cat out err)"
 ends 0 env DSDN_BIN="$bin" "$tests/../../scripts/dev-run.sh" kill "$dead"
 ends 0 dsdn service renew --json
 holds ".details.services[0] | .state == \"serving\" and (.nodes | length == 2 and all(.node != \"$active\"))"
@@ -186,6 +190,7 @@ says "you pay for nodes of counter" err
 cp good/server.py counter/
 deploy_public counter --verbose
 ! file_has "renting a slot" err || fail "the contract of the killed command was not used"
+says "only one disk has its newest writes" err
 serves "" "Hello, visitor 1"
 ends 0 dsdn service delete counter --yes --json
 pays_for 0

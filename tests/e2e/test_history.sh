@@ -59,7 +59,7 @@ says "4 commits, 1 snapshot and 4 packs"
 
 # ---- purge ----
 is_stored second-secret || fail "the old bytes are not found before the purge"
-ends 0 dsdn bucket purge notes
+refuses 6 "remove those snapshots" dsdn bucket purge notes
 says "these snapshots still hold"
 says before
 ! is_stored second-secret || fail "a purge has left: $(holders second-secret)"

@@ -32,7 +32,7 @@ says "in 3 chunks" # this bring_ms allows 128 MiB
 reader=$(dsdn --home network/operator address --json | jq -r .details.public_key)
 owner=$(dsdn address --json | jq -r .details.public_key)
 dsdn put - --name piped --reader "$reader" < <(cat disk) >out 2>err || fail "the upload failed: $(<err)"
-says "has its whole copy" err
+says "a sample of each node's copy" err
 holders=0
 for file in $(files_of "$(sed -n 2p out)"); do flip "$file" $((++holders * 1000000)); done
 [ $holders = 3 ] || fail "$holders nodes have the first chunk"

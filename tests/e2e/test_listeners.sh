@@ -92,6 +92,34 @@ await is_answered 202 -d "${offer//\"a\"/\"b\"}" http://127.0.0.1:45831/register
 answers 403 --interface 192.0.2.2 -d "$offer" http://192.0.2.1:45831/register
 answers 403 --interface 192.0.2.2 http://192.0.2.1:45831/health
 
+# ---- proxies on the same host, which add no header and even run as the daemon's user ----
+if can_run "the proxies" nginx haproxy; then
+    {
+        echo "user root; daemon off; master_process off; pid $work/nginx.pid; events {} http { access_log off;"
+        for kind in client_body proxy fastcgi uwsgi scgi; do echo "${kind}_temp_path $work/nginx.$kind;"; done
+        echo "server { listen 8001; listen unix:$work/nginx.socket; location / { proxy_pass http://127.0.0.1:45831; } }"
+        echo "server { listen 8002; location / { proxy_pass http://127.0.0.1:45831; proxy_http_version 1.1; proxy_set_header Connection ''; } } }"
+    } >nginx.conf
+    printf '%s\n' defaults 'timeout connect 1m' 'timeout client 1m' 'timeout server 1m' \
+        'listen http' 'mode http' 'bind :8003' 'server daemon 127.0.0.1:45831' \
+        'listen tcp' 'mode tcp' 'bind :8004' 'server daemon 127.0.0.1:45831' >haproxy.cfg
+    nginx -e stderr -c "$work/nginx.conf" 2>nginx.log &
+    pid[nginx]=$!
+    haproxy -db -n 100 -f haproxy.cfg >haproxy.log 2>&1 &
+    pid[haproxy]=$!
+    for port in 8001 8002 8003 8004; do
+        await is_answered 200 "http://192.0.2.1:$port/health" || fail "no proxy on port $port: $(cat nginx.log haproxy.log)"
+        answers 403 -H 'Host: 127.0.0.1:45831' -d '' "http://192.0.2.1:$port/fallback/reconcile"
+        says NOT_LOCAL answer
+    done
+    answers 403 --unix-socket nginx.socket -d '' http://127.0.0.1:45831/fallback/reconcile
+    answers 200 -d '' http://127.0.0.1:45831/fallback/reconcile
+    succeeds dsdn-coordinator fallback reconcile
+    kill -KILL "${pid[nginx]}" "${pid[haproxy]}"
+    wait "${pid[nginx]}" "${pid[haproxy]}" 2>/dev/null
+    unset "pid[nginx]" "pid[haproxy]"
+fi
+
 openssl req -x509 -newkey ed25519 -nodes -subj /CN=dsdn -keyout caller.pem -out caller.pem 2>/dev/null
 serves_rpc_only_in_tls() { # PORT
     [ -z "$(exec 3<>"/dev/tcp/192.0.2.1/$1" && printf '\0SP\0\0\x30\0\0' >&3 && timeout "$patience" head -c 3 <&3 2>/dev/null | tail -c 2)" ] &&

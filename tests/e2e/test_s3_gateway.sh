@@ -53,7 +53,7 @@ DSDN_S3=1 DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || {
 url=$AWS_ENDPOINT_URL owner=$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY
 user=$owner
 head -1 dev/s3.log >out
-says "a 200 means that the write is synced to this machine's disk"
+says "a 200 means that the write is synced on two nodes"
 nowhere "the data directory has the master key" -Fe "$(head -c 64 "$DSDN_HOME/key")" -- "$DSDN_HOME/s3"
 refuses 1 "is not a loopback address" dsdn-s3 --listen 0.0.0.0:0
 refuses 2 "another key or --space" dsdn s3 init --space 1
@@ -62,6 +62,7 @@ ends 2 timeout "$patience" dsdn-s3 --listen 127.0.0.1:0 # the directory is in us
 # ---- monitoring hides no bucket ----
 s3 200 health -X PUT
 s3 200 health/first -T big
+s3 200 health/first -T big # by now the log names the nodes of the tail
 s3 200 health
 says "<Key>first</Key>"
 answers 200 "$url/health"
@@ -92,10 +93,11 @@ ends 0 dsdn bucket flush
 
 # ---- a crash, and a restart during an outage ----
 "$run" kill devnet
-s3 200 health/second -T small
+s3 200 health/second -T small -D headers
+says "x-dsdn-durability: nodes" headers
 "$run" kill s3
 tls=(--listen 127.0.0.1:0 --poll 40 --tls-cert tls.crt --tls-key tls.key)
-launch gateway dsdn-s3 "${tls[@]}" --flush-timeout 0
+launch gateway dsdn-s3 "${tls[@]}" --flush-timeout 0 --ack spool
 has_object health/first big
 has_object health/second small
 s3 200 health/third -T big

@@ -37,6 +37,8 @@ answers v1:kept
 set_note last
 spoil_data
 refuses 6 'cannot be saved' dsdn bucket delete notes --force
+refuses 6 'as it was last saved' dsdn service download notes -o older
+[ -s older/note ] || fail "the last save was not downloaded"
 answers v1:last
 mend_data
 ends 0 dsdn bucket delete notes --force

@@ -27,6 +27,7 @@ echo "$mib MiB in /data; a change of 1 MiB added $added bytes"
 ((added >= 1 << 20 && added < 3 << 20)) || fail "a change of 1 MiB added $added bytes"
 
 wanted=$(digest)
+await_pair
 end_node KILL "$active"
 patiently has_role "$standby" serving || fail "the standby does not take over: $(<status)"
 [ "$(digest)" = "$wanted" ] || fail "the file has changed in the move"

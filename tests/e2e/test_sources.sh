@@ -95,7 +95,8 @@ refuses 1 "your secret key" dsdn get body -o "$DSDN_HOME/key" --force
 refuses 1 "your secret key" dsdn key site/other.key -o site/other.key
 for secret in "$DSDN_HOME/key" site/{copy.txt,part-1,other.key}; do refuses 1 "is not published" dsdn upload "$secret" --public; done
 refuses 1 "is not published" dsdn upload <(cat site/copy.txt) --name copy --public
-refuses 6 "is not published" dsdn sync site dsdn://site --public
+refuses 1 "is not published" dsdn sync site dsdn://site --public --allow-secrets
+ends 0 dsdn sync site dsdn://site --public --exclude copy.txt --exclude 'part-*' --exclude other.key
 ! dsdn upload - dsdn://site/piped --public < <(cat site/copy.txt) >out 2>err || fail "a piped key was published"
 ends 0 dsdn get dsdn://site -o published
 [ "$(ls published)" = index.html ] || fail "published: $(ls published)"
@@ -111,4 +112,25 @@ refuses 1 "holds a secret key" dsdn upload arweave.json --public
 printf '{"keys": [{"kty": "RSA", "e": "AQAB", "n": "%0683d"}]}\n' 1 >jwks.json
 echo 'export const isPrivateKey = (candidate) => "kty" in candidate && "d" in candidate;' >jwk.js
 for harmless in jwks.json jwk.js; do ends 0 dsdn upload $harmless --public; done
+
+# ---- nor is any other secret ----
+mkdir -p shop/{.git,.well-known,js}
+for file in index.html .well-known/security.txt .env.example .git/{HEAD,config}; do echo "A=$file" >"shop/$file"; done
+echo TOKEN=at-home-2 >shop/.env
+echo 'fetch("/?token=at-home-2")' >shop/js/app.js
+echo '-----BEGIN PRIVATE KEY-----' >shop/tls.pem
+refuses 1 --allow-secrets dsdn upload body shop --public --force
+for name in .env .git/ js/app.js tls.pem; do says "refused: shop/$name" err; done
+refuses 1 "4 secrets" dsdn sync shop dsdn://shop --public --force
+refuses 1 "shop/js/app.js has the value of TOKEN" dsdn upload shop/js/app.js --public --dry-run
+refuses 1 --allow-secrets dsdn put shop/.git/config --public
+refuses 1 --allow-secrets dsdn upload <(cat shop/.env) --name notes --public
+! dsdn upload - dsdn://shop/notes --public <shop/.env >out 2>err || fail "a redirected .env was published"
+ends 2 dsdn ls dsdn://shop
+printf '%s\n' .env .git tls.pem >shop/.dsdnignore
+ends 0 dsdn upload shop --public --exclude app.js
+ends 0 dsdn get dsdn://shop -o got
+[[ -s got/.well-known/security.txt && -s got/.env.example && ! -e got/.env ]] || fail "published: $(ls -A got)"
+refuses 0 "it becomes public" dsdn sync shop dsdn://shop --public --allow-secrets
+stored dsdn://shop/js/app.js shop/js/app.js
 exit $failed

@@ -57,7 +57,8 @@ put() {
 }
 ends 0 put orders
 ends 0 put orders/1 paid
-says "x-dsdn-durability: log" out
+grep -Eq "x-dsdn-durability: (nodes|log)" out || fail "the write is only on the gateway: $(cat out)"
+ends 0 dsdn bucket flush orders
 holds '.tier == "gold" and .tier_met and .unpublished == 0' dsdn bucket status orders
 space=$(dsdn bucket status --json 2>/dev/null | jq -r .details.key)
 

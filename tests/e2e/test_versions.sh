@@ -53,6 +53,19 @@ has notes/b three
 ends 0 dsdn undelete dsdn://notes/d/a --version-id "$first"
 ends 0 dsdn rm dsdn://notes/d/a --version-id "$first"
 has notes/d/a one
+refuses 6 "remove those versions" dsdn bucket purge notes
+
+# ---- without versions too, a restore keeps what it replaces ----
+ends 0 dsdn bucket create bare --keep 0
+put bare/a one
+ends 0 dsdn bucket snapshot create bare early
+put bare/a two
+ends 0 dsdn bucket restore bare --at early
+says "stay in the snapshot before-restore-" err
+undo=$(sed -n 's/^to undo: *//p' out)
+has bare/a one
+ends 0 sh -c "$undo"
+has bare/a two
 
 # ---- a deleted bucket returns with its versions and settings ----
 ends 0 dsdn bucket set notes --keep 1d

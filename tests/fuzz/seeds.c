@@ -423,8 +423,10 @@ static void transfers(void)
     static uint8_t bytes[512], frame[DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX + 16];
     for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (uint8_t)i;
     const struct dsdn_list hashes = {bytes, 2, 64};
-    for (uint8_t kind = DSDN_ASK_HELLO; kind <= DSDN_ASK_HOLD; kind++) {
+    for (uint8_t kind = DSDN_ASK_HELLO; kind <= DSDN_ASK_TAIL; kind++) {
+        static const uint8_t tail[DSDN_TAIL_ASK_BYTES] = {2}; /* an append, and as an answer a fence */
         struct dsdn_ask ask = {.kind = kind,
+                               .tail = tail,
                                .chunk = bytes,
                                .random = bytes,
                                .genesis = bytes,
@@ -435,6 +437,7 @@ static void transfers(void)
                                .offer = {bytes, bytes, 0, 0, DSDN_LEAF_BYTES + 9, bytes, 0, NULL},
                                .bytes = {bytes, 9}};
         struct dsdn_reply reply = {.kind = kind,
+                                   .tail = tail,
                                    .have = {.place = DSDN_HAVE_STAGED, .size = 99},
                                    .hashes = hashes,
                                    .served = bytes,
@@ -444,11 +447,11 @@ static void transfers(void)
                                    .path = hashes};
         uint32_t len = dsdn_ask_encode(&ask, frame);
         seed("transfer", dsdn_frame_kind_name(kind), (uint8_t[]){0}, 1, frame,
-             len + (kind == DSDN_ASK_PUT ? 9 : 0));
+             len + (kind == DSDN_ASK_PUT || kind == DSDN_ASK_TAIL ? 9 : 0));
         len = dsdn_reply_encode(&reply, frame);
         char name[32];
         snprintf(name, sizeof name, "%s-answer", dsdn_frame_kind_name(kind));
-        seed("transfer", name, (uint8_t[]){1}, 1, frame, len + (kind == DSDN_ASK_GET ? 9 : 0));
+        seed("transfer", name, (uint8_t[]){1}, 1, frame, len + (kind == DSDN_ASK_GET || kind == DSDN_ASK_TAIL ? 9 : 0));
     }
 }
 

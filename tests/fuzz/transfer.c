@@ -3,6 +3,7 @@
  * with a frame that a client can read. */
 #include "tests/fuzz/fuzz.h"
 
+#include "sinks/tails/message.h"
 #include "sinks/transfer/server.h"
 
 enum { AT_MAC = 40, HEAD = DSDN_FRAME_HEAD };
@@ -23,6 +24,25 @@ static void check_offer(const struct dsdn_offer *offer)
     CHECK(dsdn_section_valid(&section, offer->size, root));
     section.hashes[section.leaf_cnt - 1][0] ^= 1;
     CHECK(!dsdn_section_valid(&section, offer->size, root));
+}
+
+static void check_tail_ask(const struct dsdn_ask *frame)
+{
+    uint8_t again[DSDN_TAIL_ASK_BYTES];
+    struct tail_ask ask;
+    if (!tail_ask_decode(frame->tail, frame->bytes.len, &ask)) return;
+    tail_ask_encode(&ask, again);
+    CHECK(memcmp(again, frame->tail, sizeof again) == 0);
+    CHECK(ask.start.position <= ask.position && ask.position + frame->bytes.len <= TAIL_POSITION_MAX);
+}
+
+static void check_tail_answer(const struct dsdn_reply *frame)
+{
+    uint8_t again[DSDN_TAIL_ANSWER_BYTES];
+    struct tail_answer answer;
+    if (!tail_answer_decode(frame->tail, &answer)) return;
+    tail_answer_encode(&answer, again);
+    CHECK(memcmp(again, frame->tail, sizeof again) == 0 && tail_result_text(answer.result));
 }
 
 static int nothing_have(void *self, const uint8_t chunk[32], struct dsdn_have *have)
@@ -61,11 +81,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         int rc = dsdn_reply_decode(frame, size, &reply, &error);
         CHECK(rc == 0 || error.message[0]);
         if (!rc) check_same(frame, again, dsdn_reply_encode(&reply, again));
+        if (!rc && reply.tail) check_tail_answer(&reply);
     } else {
         int rc = dsdn_ask_decode(frame, size, &ask, &error);
         CHECK(rc == 0 || error.message[0]);
         if (!rc) check_same(frame, again, dsdn_ask_encode(&ask, again));
         if (!rc && ask.kind == DSDN_ASK_OFFER) check_offer(&ask.offer);
+        if (!rc && ask.tail) check_tail_ask(&ask);
         dsdn_serve_take(server(), frame, size, 0, 1000, &job);
         uint32_t len = dsdn_serve_run(server(), &job, 1000, out);
         dsdn_serve_done(server(), &job);

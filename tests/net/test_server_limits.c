@@ -1,6 +1,7 @@
-/* link: --wrap=uv_now --wrap=getrlimit --wrap=setrlimit */
+/* link: --wrap=uv_now --wrap=getrlimit --wrap=setrlimit --wrap=caller_is_direct */
 /* The HTTP server in this process, on socket pairs and under an exact clock: deadlines, eviction, access
  * and feeds.  Client addresses are only stated. */
+#include "net/caller.h"
 #include "net/event_history.h"
 #include "net/events.h"
 #include "net/expendable.h"
@@ -28,6 +29,15 @@ static struct dsdn_feed feed;
 static uint64_t now_ms = 1000000;
 static int clients[16], client_cnt, closed_cnt;
 static char heard[1 << 17];
+
+static bool is_relayed;
+
+__typeof__(caller_is_direct) __wrap_caller_is_direct;
+bool __wrap_caller_is_direct(int fd)
+{
+    (void)fd;
+    return !is_relayed;
+}
 
 __typeof__(uv_now) __wrap_uv_now;
 uint64_t __wrap_uv_now(const uv_loop_t *unused)
@@ -298,6 +308,14 @@ static void administrative_routes_need_a_direct_request_from_a_listed_host(void 
         dprintf(fd, HEAD("GET /admin", "%s: ::1\r\n"), cases[i].field);
         if (status_of(fd) != cases[i].status) fail_msg("case %zu: %s", i, heard);
     }
+    is_relayed = true;
+    restart(0, "192.0.2.0/24");
+    assert_int_equal(status_of(ask_from("127.0.0.1", HEAD("GET /admin", ""))), 403);
+    assert_int_equal(status_of(ask_from("192.0.2.1", HEAD("GET /admin", ""))), 403);
+    assert_int_equal(status_of(ask_from("192.0.2.2", HEAD("GET /admin", ""))), 200);
+    restart(0, "127.0.0.1");
+    assert_int_equal(status_of(ask_from("::1", HEAD("GET /admin", ""))), 200);
+    is_relayed = false;
     restart(0, NULL);
     memset(server->address, 0, 16);
     assert_int_equal(status_of(ask_from("::", HEAD("GET /admin", ""))), 403);

@@ -58,8 +58,9 @@ for step in download:fsync checkpoints:fsync genesis.bin:openat index:mkdir; do
 done
 
 get "/shards/1/transactions?since=0" "$(<late/url)" && fail "a scan from batch 0 was answered: $(<got)"
-wallet owner balance --rescan --node "$(<late/url)"
+refuses 6 "may lack coins" dsdn-wallet balance --rescan --node "$(<late/url)" --wallet owner
 says "lacks the early log of shard 1" err
+refuses 6 "may lack payments" dsdn-wallet history --node "$(<late/url)" --wallet owner
 
 # With a bond, it is drawn for the shard sooner or later.
 wallet owner bond late --timeout "$patience"

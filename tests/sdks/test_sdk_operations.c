@@ -11,6 +11,7 @@
 #include "tests/support/client_rig.h"
 
 #include "client/deploy/deploy.h"
+#include "client/work/privacy.h"
 #include "client/dev/dev.h"
 #include "roles/work/queries.h"
 #include "tests/support/sdk_call.h"
@@ -25,6 +26,7 @@ static struct {
     struct dsdn_get_options get;
     struct dsdn_run_options run;
     struct deploy_options deploy;
+    char on[16]; /* the last one */
     uint8_t key[32]; /* the last reader, or the owner */
     char bytes[8];
     bool soft;
@@ -113,6 +115,7 @@ INSTEAD(int, deploy_project,
 {
     static const char *const stages[] = {"'building','percent':0", "'uploading','percent':20",
                                          "'submitting','percent':70", "'running','percent':80"};
+    (void)snprintf(mock.on, sizeof mock.on, "%s", o->privacy ? o->privacy->on[o->privacy->on_cnt - 1] : "");
     for (enum deploy_stage s = DEPLOY_BUILDING; s <= DEPLOY_WAITING; s++) {
         o->stage(o->self, s, "");
         assert_true(progress_has(stages[s]));
@@ -315,11 +318,23 @@ static void run_options_are_passed_on(void **unused)
     }
 }
 
-static void a_run_with_a_secret_gets_a_warning(void **unused)
+__typeof__(dsdn_run_workload) __real_dsdn_run_workload;
+
+static void a_run_with_a_secret_is_refused_unless_it_is_allowed(void **unused)
 {
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    static struct dsdn unopened;
+    static const char key[] = "-----BEGIN PRIVATE KEY-----";
+    const struct dsdn_run_options run = {
+        .struct_size = sizeof run, .program = "p", .input_bytes = key, .input_len = strlen(key)};
+    uint8_t workload[32];
     (void)unused;
-    returns("the input: it seems to hold keys",
-            call_with("run", "{'program':'p'}", "-----BEGIN PRIVATE KEY-----"));
+    assert_int_equal(__real_dsdn_run_workload(&unopened, &run, workload, &why), DSDN_E_USAGE);
+    assert_true(strstr(why.message, "the input: it seems to hold keys") && strstr(why.message, "allow_secrets"));
+    returns("", call_with("run", "{'program':'p'}", key));
+    assert_false(mock.run.allow_secrets);
+    returns("", call_with("run", "{'program':'p','allow_secrets':true}", key));
+    assert_true(mock.run.allow_secrets);
 }
 
 static void options_of_images_need_one(void **unused)
@@ -382,6 +397,9 @@ static void deployments_and_workloads_have_a_status(void **unused)
     returns("{'name':'n'}", call("deploy", "{'path':'folder','name':'n','days':9,'public':true}"));
     assert_true(mock.deploy.space == 4 && mock.deploy.days == 9 && mock.deploy.is_public &&
                 mock.deploy.gateway == sdk.gateway);
+    assert_true(!mock.deploy.privacy && !mock.deploy.ask);
+    returns("{'name':'n'}", call("deploy", "{'path':'folder','name':'n','on':['recommended','12345678']}"));
+    assert_string_equal(mock.on, "12345678");
     assert_true(bytes_are("output", "folder") && bytes_are("log", "log"));
     returns("{'name':'d'}", call("status", "{'deployment':'d'}"));
     returns("{'deployments':[{'name':''},{'name':'b'}],'workloads':[{'id':'ab00", call("status", "{}"));
@@ -449,7 +467,7 @@ int main(void)
         TEST(balances_are_read_and_only_send_is_soft),
         TEST(file_options_are_passed_on),
         TEST(run_options_are_passed_on),
-        TEST(a_run_with_a_secret_gets_a_warning),
+        TEST(a_run_with_a_secret_is_refused_unless_it_is_allowed),
         TEST(options_of_images_need_one),
         TEST(waiting_times_out_in_each_state_and_checks_the_result),
         TEST(deployments_and_workloads_have_a_status),

@@ -181,10 +181,10 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"connect", " home join key_file space timeout gateway gas_price "},
         {"balance", " owner "},
         {"send", " soft "},
-        {"upload", " name path public readers type cipher copies days erasure lock tier "},
+        {"upload", " name path public readers type cipher copies days erasure lock tier allow_secrets "},
         {"lock", " name duration max_fee dry_run "},
         {"download", " name owner path replace offset length "},
-        {"put", " bucket key path public type cipher copies days flush force "},
+        {"put", " bucket key path public type cipher copies days flush force allow_secrets "},
         {"get", " bucket key path replace offset length version_id "},
         {"list", " bucket prefix recursive "},
         {"remove", " bucket key recursive flush name all version_id bypass_governance "},
@@ -193,13 +193,13 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"undelete", " bucket key version_id dry_run "},
         {"restore", " bucket at prefix delete dry_run "},
         {"sync", " source destination delete checksum dry_run no_ignore exclude_from exclude public cipher "
-                 "copies days force "},
+                 "copies days force allow_secrets "},
         {"flush", " force "},
         {"run", " program input_path args env dirs seed time nodes steps seconds processes memory copies "
-                "days max_fee mode requirements base image_publisher "},
+                "days max_fee mode requirements base image_publisher allow_secrets "},
         {"wait", " workload check "},
         {"cancel", " workload "},
-        {"deploy", " path name public days force "},
+        {"deploy", " path name public days force on "},
         {"status", " workload file deployment "}};
     char name[20], word[24];
     int used;

@@ -5,7 +5,7 @@ set_property(SOURCE ${PROJECT_SOURCE_DIR}/apps/host/main.c PROPERTY COMPILE_DEFI
 set_property(SOURCE ${PROJECT_SOURCE_DIR}/apps/host/main.c PROPERTY COMPILE_OPTIONS -Wno-missing-prototypes)
 add_library(dsdn_simulator OBJECT ${platform_sources} ${host_sources})
 target_link_libraries(dsdn_simulator PUBLIC dsdn_service_coordinator dsdn_service_ledger dsdn_service_validator dsdn_service_node dsdn_service_gateway
-                                            dsdn_client dsdn_wallet dsdn_cli dsdn_folders PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB)
+                                            dsdn_service_s3 dsdn_client dsdn_wallet dsdn_cli dsdn_folders PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB)
 # The platform names each function that it replaces in a line WRAP(type, name, ...; so do a few other files.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${platform_sources})
 foreach(source ${platform_sources} faults/invariants.c players/disks.c scenarios/slashing.c)

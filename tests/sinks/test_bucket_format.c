@@ -199,7 +199,7 @@ static void commits(void **state)
         record_len--;
         dsdn_store32(record + record_len - 4, record_len);
         assert_int_equal(open_record(&id, &space), DSDN_E_MALFORMED);
-        record[8] = 3;
+        record[8] = 4;
         assert_int_equal(open_record(&id, &space), DSDN_E_FORMAT);
     }
 }

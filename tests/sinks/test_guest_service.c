@@ -578,6 +578,88 @@ static void saves_mirror_random_changes_as_they_were_when_each_began(void **stat
     close(folder);
 }
 
+/* ---- output after a sync ---- */
+
+static struct mux_stream *open_gate(const char *program)
+{
+    boot(program);
+    struct mux_stream *gate = OPEN(GATE);
+    assert_int_equal(next(gate), RECORD(STARTED));
+    return gate;
+}
+
+/* A save follows the output on the channel, so that would have come by its end. */
+static void expect_held(struct mux_stream *gate, struct mux_stream *s)
+{
+    assert_int_equal(next(gate), RECORD(WAITING));
+    save(RECORD(WAITING), true);
+    assert_false(mux_peek(s, NULL) || mux_is_finished(s));
+}
+
+static const char *finish_through(struct mux_stream *gate, struct mux_stream *s)
+{
+    *text = 0;
+    tell(gate, RECORD(END), "", 0);
+    return finish(s);
+}
+
+static void output_after_any_kind_of_sync_waits_for_the_host(void **state)
+{
+    static const char *const cases[][2] = {
+        {"do open /data/a write x sync 0 say ok", " a:1#0"},
+        {"do open /data/b write x sync-data 0 say ok", " b:1#0"},
+        {"do open-syncing /data/c write x say ok", " c:1#0"},
+        {"do open /data/d cut 1048576 map 1 poke 0 sync-map 0 say ok", " d:1048576#0#1#2"},
+        {"do mkdir /data/e sync-folder /data say ok", " e:0"},
+        {"do open /data/g write x sync-disk 0 say ok", " g:1#0"},
+        {"do remove /data/a say ok", " -a"}, /* as SQLite commits */
+        {"do from /data/b rename /data/f say ok", " f:1#0"}};
+    (void)state;
+    struct mux_stream *gate = open_gate("do" FOREVER);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct mux_stream *s = begin(cases[i][0], false);
+        expect_held(gate, s);
+        if (!strstr(text, cases[i][1])) fail_msg("%s: %s", cases[i][0], text);
+        assert_string_equal(finish_through(gate, s), "ok;[exit 0]");
+        assert_string_equal(execute("do open /data/t write x remove /data/t say free"), "free;[exit 0]");
+        assert_false(mux_peek(gate, NULL));
+    }
+    mux_close(gate);
+}
+
+static void responses_and_calls_wait_too(void **state)
+{
+    uint8_t answer[4];
+    (void)state;
+    struct mux_stream *gate = open_gate("do listen 0 echo 9"), *program = run_program("A=1");
+    await(program, "[port 8080]");
+    assert_int_equal(visit(), MUX_OK);
+    const unsigned calls = outbound_cnt;
+    struct mux_stream *caller = begin("do open /data/a sync 0 proxy http_proxy", false);
+    expect_held(gate, caller);
+    struct mux_stream *visitor = OPEN(CONNECT);
+    write_bytes(visitor, "ping", 4);
+    for (int i = 0; i < 20; i++) save(RECORD(WAITING), true);
+    assert_false(outbound_cnt != calls || mux_peek(visitor, NULL));
+
+    /* PASS lets the call out, but its result waits again. */
+    for (tell(gate, RECORD(PASS), "", 0); outbound_cnt == calls;) turn();
+    expect_held(gate, caller);
+    assert_string_equal(finish_through(gate, caller), "proxy;[exit 0]");
+    assert_true(read_bytes(visitor, answer, 4));
+    mux_close(program);
+    mux_close(visitor);
+    mux_close(gate);
+}
+
+static void a_guest_without_a_disk_has_no_gate(void **state)
+{
+    (void)state;
+    boot("do" FOREVER);
+    *text = 0;
+    assert_string_equal(finish(OPEN(GATE)), "/data is in memory");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -600,6 +682,9 @@ int main(void)
         cmocka_unit_test(a_volume_in_data_is_filled_too),
         cmocka_unit_test(nothing_runs_without_its_volumes),
         cmocka_unit_test(the_image_names_the_stop_signal),
+        cmocka_unit_test(a_guest_without_a_disk_has_no_gate),
+        ON_DISK(output_after_any_kind_of_sync_waits_for_the_host),
+        ON_DISK(responses_and_calls_wait_too),
         ON_DISK(writes_through_a_mapping_are_saved),
         ON_DISK(a_save_shows_one_moment),
         ON_DISK(a_restore_stays_in_data),

@@ -163,6 +163,18 @@ static void a_near_miss_stops_only_what_cannot_be_undone(void **state)
         }
 }
 
+static void a_prefix_of_borg_stops_publishing(void **state)
+{
+    (void)state;
+    for (int mode = 0; mode < 3; mode++) {
+        options.publishes = mode < 2;
+        assert_int_equal(reopen("sh:**/*.pdf"), 0);
+        assert_false(exclusions_match(x, "a.pdf"));
+        assert_int_equal(exclusions_check(x, mode == 1, &error), mode ? 0 : DSDN_E_USAGE);
+        assert_non_null(strstr(mode ? warning : error.message, "Borg's prefixes"));
+    }
+}
+
 static void a_precaution_that_matches_nothing_only_warns(void **state)
 {
     static const char *const cases[][2] = {{".DS_Store", "a"},           {"/build", "src/build/a"},
@@ -291,6 +303,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(each_form_works_as_an_option_and_in_a_file),
                                        TEST(a_name_that_exists_is_taken_as_written),
                                        TEST(a_near_miss_stops_only_what_cannot_be_undone),
+                                       TEST(a_prefix_of_borg_stops_publishing),
                                        TEST(a_precaution_that_matches_nothing_only_warns),
                                        TEST(files_apply_above_and_below),
                                        TEST(a_file_that_cannot_be_read_whole_stops_everything),

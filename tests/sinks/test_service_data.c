@@ -329,6 +329,9 @@ static void a_status_reaches_the_terminal_as_text(void **unused)
     assert_true(service_status_decode((struct dsdn_view){bytes, len}, &got));
     assert_true(got.saved_ms == 5 && got.probe.generation == 9 && got.probe.faulty);
     assert_string_equal(got.failure, "a?b");
+    assert_string_equal(got.unsafe, "");
+    assert_true(service_status_decode((struct dsdn_view){bytes, len - 15}, &got)); /* as release 0.5.0 sends it */
+    assert_non_null(strstr(got.unsafe, "does not wait for the standby"));
     assert_int_equal(
         service_choose((struct service_probe[]){got.probe, {.role = SERVICE_STARTING, .term = 4}}, 2), 1);
     assert_int_equal(

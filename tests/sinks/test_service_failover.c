@@ -193,6 +193,18 @@ static void the_peers_later_term_stops_a_node_whose_log_lags(void **unused)
     assert_int_equal(failover_step(&a->machine, &a->facts).role, SERVICE_CUT_OFF);
 }
 
+static void a_peer_that_has_not_read_the_lease_promises_nothing(void **unused)
+{
+    (void)unused;
+    a->no_log = a->mute = true;
+    pass(MOVE_S);
+    b->dead = true;
+    pass(MOVE_S);
+    a->facts.peer = (struct service_probe){.role = SERVICE_PREPARING, .term = 0};
+    a->facts.peer_ms = w.now_ms;
+    assert_int_equal(failover_step(&a->machine, &a->facts).role, SERVICE_CUT_OFF);
+}
+
 static void a_cut_link_moves_nothing_but_a_later_death_does(void **unused)
 {
     (void)unused;
@@ -360,6 +372,7 @@ int main(void)
         TEST(a_dead_frozen_or_isolated_node_is_replaced_and_returns_as_standby),
         TEST(a_thawed_node_distrusts_its_old_view),
         TEST(the_peers_later_term_stops_a_node_whose_log_lags),
+        TEST(a_peer_that_has_not_read_the_lease_promises_nothing),
         TEST(a_cut_link_moves_nothing_but_a_later_death_does),
         TEST(an_unreachable_node_loses_the_service_once),
         TEST(outages_of_the_log_and_crashes_of_the_program_move_nothing),

@@ -1,8 +1,10 @@
 /* A service that adds a row at every tick, on two nodes with the real state machines and models of the log,
- * the disks and the link.  check() has the invariants of saves and failover. */
+ * the disks and the link.  check() has the invariants of saves and failover.  If the program syncs, a row is
+ * confirmed when hold.h lets its response pass; otherwise its guest is one that cannot see syncs. */
 #include "sinks/service/chain.h"
 #include "sinks/service/description.h"
 #include "sinks/service/failover.h"
+#include "sinks/service/hold.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
 
@@ -19,6 +21,7 @@ enum { TICK_MS = 500, LOSS_MS = 5000, SEEDS = 40, EVENTS = 100, ROWS_MAX = 1 << 
 static struct row {
     uint32_t parent;
     uint64_t time_ms;
+    bool is_held; /* its response has not left */
 } rows[ROWS_MAX];
 
 struct lease {
@@ -26,6 +29,7 @@ struct lease {
     unsigned holder;
     bool released, alone;
     struct service_loss loss;
+    struct service_synced synced;
 };
 
 struct node {
@@ -35,6 +39,7 @@ struct node {
     struct {
         struct chain_of_patches chain;
         bool has_claimed;
+        uint64_t journal;
         uint64_t ran_term, term; /* the latter is that of /data; 0: there is none */
         uint32_t database;
         uint64_t kept;      /* the state that the guest knows after a crash */
@@ -52,6 +57,10 @@ struct node {
         struct service_loss loss;
         bool has_guest, is_saved, is_copy;
         uint64_t state, trial_ms, known_state, known_ms, peer_disk_term;
+        struct hold hold;
+        uint64_t taken, standby; /* the question before the last patch; the journal that has answered last */
+        uint32_t waiting;        /* the row whose response is held */
+        bool standby_leaves, has_consent;
     } memory;
 };
 
@@ -59,7 +68,10 @@ static struct {
     uint64_t now_ms, serial, questioned, commit_ms, random;
     uint32_t probe_s, row_cnt, served, lost_rows, rescued;
     unsigned commits, returns;
-    bool no_batches;
+    bool no_batches, syncs, has_destroyed;
+    uint32_t confirmed; /* the last row that was, unless the owner has given it up */
+    unsigned takeovers, sacrifices;
+    uint64_t longest_wait_ms;
     /* Since the last row. */
     const struct node *server;
     uint64_t served_term;
@@ -141,6 +153,24 @@ static bool is_returned(const struct lease *l)
     return l->released && l->loss.returned && l->loss.term == l->term;
 }
 
+static bool is_outdated(const struct node *n)
+{
+    const struct lease *l = &n->memory.seen;
+    const bool is_ours = l->holder == (n == b) && n->disk.has_claimed;
+    const bool had_it = n->disk.term && n->disk.term + 1 == l->term;
+    if (l->released ? is_returned(l) && (is_ours || had_it) : is_ours) return false;
+    return hold_is_outdated(l->synced, l->released, n->disk.journal);
+}
+
+static void use_consent(struct node *n)
+{
+    if (n->memory.has_consent && is_outdated(n)) {
+        w.confirmed = 0;
+        w.sacrifices++;
+    }
+    n->memory.has_consent = false;
+}
+
 static void claim(struct node *n)
 {
     struct lease l = n->memory.seen;
@@ -153,6 +183,9 @@ static void claim(struct node *n)
                                        .until_ms = x->peer_ms && !l.alone ? x->peer_ms + 1000 : w.now_ms};
     else if (is_returned(&l))
         l.loss.returned = n->disk.term && n->disk.term + 1 == l.term;
+    w.takeovers += l.term && !l.released && !is_outdated(n);
+    use_consent(n);
+    l.synced = hold_after_claim(l.synced);
     l.term++;
     l.holder = n == b;
     l.released = false;
@@ -165,6 +198,7 @@ static void observe(struct node *n, const struct node *other)
     struct failover_facts *x = &n->memory.facts;
     const struct lease *l = &n->memory.seen;
     if (!n->no_log) n->memory.seen = w.lease;
+    if (!n->disk.journal) n->disk.journal = ++w.serial;
     const struct lease own = spooled(n);
     bool is_ours = l->term && l->holder == (n == b), is_held = is_ours && !l->released;
     if (runs(other) && !other->mute) {
@@ -196,6 +230,7 @@ static void observe(struct node *n, const struct node *other)
         .asked = n->no_log ? x->asked : l->alone && w.questioned == l->version,
         .forced = is_held && l->loss.term == l->term && n->disk.ran_term != l->term,
         .forgot = is_held && !n->disk.has_claimed,
+        .outdated = is_outdated(n) && !n->memory.has_consent,
         .claiming = own.term > l->term,
         .releasing = own.released && own.version != l->version,
         .asking = n->disk.question_ms,
@@ -213,7 +248,7 @@ static void observe(struct node *n, const struct node *other)
 static void merge_if_due(struct chain_of_patches *c, uint64_t pin)
 {
     if (!chain_wants_merge(c, pin)) return;
-    struct patch merged = chain_sum(c, (uint32_t)chain_find(c, pin));
+    struct patch merged = chain_sum(c, (uint32_t)chain_find(c, chain_merge_start(c, pin)));
     merged.bytes = PATCH_BYTES;
     assert_true(chain_replace(c, &merged));
 }
@@ -244,6 +279,7 @@ static void take(struct node *n, bool is_forced)
     if (full || patch.from != chain_head(c) || (uint32_t)patch.from != n->disk.database)
         assert_true(chain_append(c, &patch));
     n->memory.state = n->memory.known_state = chain_head(c);
+    n->memory.taken = n->memory.hold.asked;
     n->memory.known_ms = n->memory.times.taken_ms = w.now_ms;
     if (is_due) n->memory.times.tried_ms = w.now_ms;
     if (!is_forced && (!is_due || pin != n->memory.seen.save_id)) return;
@@ -265,6 +301,8 @@ static void copy(struct node *n, struct node *other)
     for (uint32_t i = 0; i <= theirs->cnt; i++) states[i] = chain_state_at(theirs, i);
     int common = chain_common(ours, states, theirs->cnt + 1);
     n->memory.save.answered_ms = w.now_ms;
+    n->memory.standby = other->disk.journal;
+    n->memory.standby_leaves = other->stopping;
     if (common < 0) return;
     if ((uint32_t)common < ours->cnt) (void)chain_append(theirs, &ours->patches[common]);
     if (chain_find(theirs, chain_head(ours)) >= 0) {
@@ -272,6 +310,8 @@ static void copy(struct node *n, struct node *other)
         other->memory.known_ms = changes_time(n);
         other->memory.is_copy = true;
         n->memory.save.level_ms = w.now_ms;
+        n->memory.hold.copied = n->memory.taken;
+        n->memory.hold.copied_to = n->memory.times.taken_ms ? other->disk.journal : 0;
     }
     merge_if_due(theirs, spooled(n).save_id);
 }
@@ -285,6 +325,8 @@ static void start_guest(struct node *n)
     n->disk.term = l->term;
     n->memory.state = n->disk.kept;
     n->memory.has_guest = true;
+    n->memory.hold = (struct hold){.asked = 0};
+    n->memory.taken = 0;
     n->memory.is_saved = false;
     uint64_t saved_ms = chain_head(c) == spooled(n).save_id ? w.now_ms : 0;
     n->memory.times = (struct save_times){0, saved_ms, saved_ms};
@@ -309,9 +351,42 @@ static void settle_disk(struct node *n)
     }
 }
 
+/* Returns whether a response waits for a patch. */
+static bool step_hold(struct node *n)
+{
+    const struct save_facts *copies = &n->memory.save;
+    struct lease l = spooled(n);
+    if (!n->memory.has_guest) n->memory.hold = (struct hold){.asked = 0};
+    const struct hold_facts x = {.now_ms = w.now_ms,
+                                 .patience_ms = failover_notice_ms(1000 * w.probe_s),
+                                 .published = n->memory.seen.synced,
+                                 .spooled = l.synced,
+                                 .current = n->memory.facts.current,
+                                 .guest = !n->memory.has_guest ? HOLD_GUEST_NONE
+                                          : w.syncs            ? HOLD_GUEST_GATED
+                                                               : HOLD_GUEST_BLIND,
+                                 .has_peer = true,
+                                 .peer_is_silent = n->memory.decision.alone,
+                                 .standby =
+                                     w.now_ms - copies->answered_ms < CHAIN_LAG_MS ? n->memory.standby : 0,
+                                 .standby_is_level = w.now_ms - copies->level_ms <= CHAIN_TAKE_MS,
+                                 .standby_leaves = n->memory.standby_leaves};
+    const struct hold_decision d = hold_step(&n->memory.hold, &x);
+    if (d.passes) {
+        w.confirmed = n->memory.waiting;
+        rows[w.confirmed].is_held = false;
+        w.longest_wait_ms = MAX(w.longest_wait_ms, w.now_ms - n->memory.hold.asked_ms);
+    }
+    const bool has_news = !l.released && !service_synced_same(l.synced, d.synced);
+    l.synced = d.synced;
+    if (has_news) write_lease(n, l);
+    return d.wants_copy && n->memory.taken < n->memory.hold.asked;
+}
+
 static void act_as_holder(struct node *n, struct node *other)
 {
     bool leaves = n->memory.decision.action != FAILOVER_RUN;
+    use_consent(n);
     if (n->memory.facts.forgot)
         n->memory.loss = (struct service_loss){
             .term = n->memory.seen.term, .from_ms = changes_time(n), .until_ms = w.now_ms};
@@ -329,7 +404,9 @@ static void act_as_holder(struct node *n, struct node *other)
     n->memory.trial_ms = 0;
     n->memory.is_saved = leaves && (n->memory.is_saved || n->memory.has_guest);
     n->memory.has_guest &= !leaves;
+    if (step_hold(n)) take(n, false);
     copy(n, other);
+    (void)step_hold(n);
     merge_if_due(&n->disk.chain, spooled(n).save_id);
 }
 
@@ -352,6 +429,7 @@ static void step(struct node *n, struct node *other)
         (releases || has_news ||
          (is_idle && (n->memory.facts.asked || l.alone != n->memory.decision.alone)))) {
         l.released = releases;
+        if (releases && action != FAILOVER_RETURN) l.synced = hold_after_release(l.synced, true);
         l.loss.returned |= action == FAILOVER_RETURN;
         write_lease(n, l);
     }
@@ -378,6 +456,7 @@ static void check_loss(const struct node *n)
 {
     const struct node *other = n == a ? b : a;
     for (uint32_t row = w.served; !has_row(n->disk.database, row); row = rows[row].parent) {
+        if (rows[row].is_held) continue;
         assert_true(rows[row].time_ms >= w.told_ms);
         assert_true(w.was_destroyed || w.is_rescued ||
                     (other->disk.term && has_row(other->disk.database, row)));
@@ -394,9 +473,13 @@ static void check(void)
         if (runs(n) && holds(n)) read_status(n);
         if (!serves(n)) continue;
         if (n->disk.database != w.served) check_loss(n);
+        assert_true(has_row(n->disk.database, w.confirmed));
+        if (hold_is_waiting(&n->memory.hold)) continue;
         assert_true(++w.row_cnt < ROWS_MAX);
-        rows[w.row_cnt] = (struct row){n->disk.database, w.now_ms};
+        rows[w.row_cnt] = (struct row){n->disk.database, w.now_ms, w.syncs};
         w.served = n->disk.database = w.row_cnt;
+        n->memory.waiting = w.row_cnt;
+        if (w.syncs) hold_ask(&n->memory.hold, w.now_ms);
         w.server = n;
         w.served_term = n->memory.seen.term;
         w.told_ms = UINT64_MAX;
@@ -416,9 +499,10 @@ static void pass(unsigned seconds)
 
 /* ---- events ---- */
 
-static void start(uint64_t seed, uint32_t probe_s, unsigned commit_s)
+static void start_with(bool syncs, uint64_t seed, uint32_t probe_s, unsigned commit_s)
 {
     memset(&w, 0, sizeof w);
+    w.syncs = syncs;
     w.random = seed * 0x9e3779b97f4a7c15;
     w.now_ms = 1000000;
     w.probe_s = probe_s;
@@ -426,6 +510,12 @@ static void start(uint64_t seed, uint32_t probe_s, unsigned commit_s)
     pass(100);
     assert_true(serves(a));
     w.commits = 0;
+    w.longest_wait_ms = 0;
+}
+
+static void start(uint64_t seed, uint32_t probe_s, unsigned commit_s)
+{
+    start_with(false, seed, probe_s, commit_s);
 }
 
 static void kill_node(struct node *n)
@@ -440,6 +530,7 @@ static void destroy(struct node *n)
     kill_node(n);
     memset(&n->disk, 0, sizeof n->disk);
     w.was_destroyed |= n == w.server;
+    w.has_destroyed = true;
 }
 
 /* The old version is saved.  A bad one takes the disk with it, which is then restored. */
@@ -515,6 +606,112 @@ static void no_schedule_breaks_an_invariant(void **unused)
     assert_true(rescued && returns);
 }
 
+/* Returns whether a node has been waiting for it. */
+static bool give_consent(void)
+{
+    struct node *n = runs(a) && a->memory.decision.awaits_owner ? a : b;
+    return n->memory.has_consent = runs(n) && n->memory.decision.awaits_owner;
+}
+
+/* check() finds any loss.  The owner is needed only after a disk was destroyed, or to spare the wait. */
+static void no_schedule_loses_a_confirmed_row_without_the_owner(void **unused)
+{
+    uint64_t first = MAX(1, test_environment("DSDN_SEED"));
+    unsigned takeovers = 0, sacrifices = 0;
+    (void)unused;
+    for (uint64_t seed = first; seed < first + SEEDS * test_scale(); seed += test_stride()) {
+        print_message("seed %llu\r", (unsigned long long)seed);
+        start_with(true, seed, seed % 3 ? 30 : 10, 1 + (unsigned)(seed % 7));
+        for (int i = 0; i < EVENTS; i++) {
+            random_event();
+            pass(draw(draw(4) ? 45 : 200));
+            if (draw(8)) continue;
+            heal();
+            pass(400);
+            if (give_consent()) assert_true(w.has_destroyed);
+            pass(200);
+            assert_true((serves(a) || serves(b)) && w.lease.synced.place == SYNCED_ON_STANDBY);
+            assert_true(w.now_ms - rows[w.confirmed].time_ms <= TICK_MS);
+            w.has_destroyed = false;
+        }
+        takeovers += w.takeovers;
+        sacrifices += w.sacrifices;
+    }
+    assert_true(takeovers > sacrifices && sacrifices);
+}
+
+static void a_standby_takes_over_by_itself_with_every_confirmed_row(void **unused)
+{
+    (void)unused;
+    for (int fault = 0; fault < 4; fault++) {
+        start_with(true, 1, 30, 6);
+        pass(600);
+        assert_true(w.commits <= 1 && w.longest_wait_ms <= TICK_MS);
+        const uint32_t confirmed = w.confirmed;
+        if (fault == 0) kill_node(a);
+        if (fault == 1) destroy(a);
+        a->frozen = fault == 2;
+        a->no_log = a->mute = b->mute = fault == 3;
+        pass(60);
+        assert_true(serves(b) && w.confirmed > confirmed && has_row(w.confirmed, confirmed));
+        assert_true(w.longest_wait_ms <= TICK_MS && !w.sacrifices);
+    }
+}
+
+static void a_standby_that_stops_cleanly_stalls_nobody(void **unused)
+{
+    (void)unused;
+    start_with(true, 1, 30, 6);
+    b->stopping = true;
+    pass(8);
+    assert_int_equal(w.lease.synced.place, SYNCED_ON_HOLDER);
+    kill_node(b);
+    pass(600);
+    heal();
+    pass(30);
+    assert_true(w.lease.synced.place == SYNCED_ON_STANDBY && w.longest_wait_ms <= TICK_MS);
+}
+
+/* The standby has missed rows, or has lost them with its disk. */
+static void an_older_copy_waits_for_the_newer_one_or_for_the_owner(void **unused)
+{
+    (void)unused;
+    for (int variant = 0; variant < 4; variant++) {
+        const bool is_wiped = variant & 1, is_forced = variant & 2;
+        start_with(true, 1, 30, 6);
+        const uint32_t before = w.confirmed;
+        (is_wiped ? destroy : kill_node)(b);
+        if (!is_wiped) pass(30);
+        assert_true(is_wiped || (w.confirmed > before && w.longest_wait_ms <= 10000 + 6000 + 2 * TICK_MS));
+        kill_node(a);
+        b->dead = false;
+        pass(3600);
+        assert_true(b->memory.decision.awaits_owner && w.lease.term == 1);
+        a->dead = is_forced && give_consent();
+        pass(60);
+        assert_true(serves(is_forced ? b : a));
+        assert_int_equal(has_row(w.confirmed, before), !is_forced || !is_wiped);
+    }
+}
+
+static void merges_do_not_write_a_large_change_again_for_each_few_small_ones(void **unused)
+{
+    enum { LARGE = 100 << 20, SMALL = 1 << 17, PATCHES = 100000 };
+    static struct chain_of_patches c;
+    uint64_t written = 0;
+    (void)unused;
+    for (uint64_t n = 0; n < PATCHES; n++) {
+        assert_true(chain_append(
+            &c, &(struct patch){.from = n, .to = n + 1, .bytes = n ? SMALL : LARGE, .serial = n + 1}));
+        if (!chain_wants_merge(&c, 0)) continue;
+        struct patch merged = chain_sum(&c, (uint32_t)chain_find(&c, chain_merge_start(&c, 0)));
+        merged.bytes = merged.from ? 8 * SMALL : LARGE;
+        written += merged.bytes;
+        assert_true(chain_replace(&c, &merged));
+    }
+    assert_true(written < (uint64_t)PATCHES * SMALL);
+}
+
 static void a_node_that_returns_before_the_standby_serves_loses_nothing(void **unused)
 {
     (void)unused;
@@ -567,6 +764,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_schedule_breaks_an_invariant),
+        cmocka_unit_test(no_schedule_loses_a_confirmed_row_without_the_owner),
+        cmocka_unit_test(a_standby_takes_over_by_itself_with_every_confirmed_row),
+        cmocka_unit_test(a_standby_that_stops_cleanly_stalls_nobody),
+        cmocka_unit_test(an_older_copy_waits_for_the_newer_one_or_for_the_owner),
+        cmocka_unit_test(merges_do_not_write_a_large_change_again_for_each_few_small_ones),
         cmocka_unit_test(a_node_that_returns_before_the_standby_serves_loses_nothing),
         cmocka_unit_test(a_standby_cuts_the_saves_to_less_than_a_tenth),
         cmocka_unit_test(the_standby_keeps_its_changes_over_a_restart_and_an_outage_of_the_log),

@@ -143,8 +143,8 @@ static void kinds_and_statuses_have_their_numbers(void **unused)
 {
     char names[400] = "", *at = names;
     (void)unused;
-    for (uint8_t kind = 0; kind <= 12; kind++) at += sprintf(at, "%s ", dsdn_frame_kind_name(kind | ANSWER));
-    assert_string_equal(names, "? HELLO PROVE HAVE LEAVES GET OFFER PUT COMMIT CHALLENGE HOLD CREDIT ? ");
+    for (uint8_t kind = 0; kind <= 13; kind++) at += sprintf(at, "%s ", dsdn_frame_kind_name(kind | ANSWER));
+    assert_string_equal(names, "? HELLO PROVE HAVE LEAVES GET OFFER PUT COMMIT CHALLENGE HOLD CREDIT TAIL ? ");
     at = names;
     for (uint32_t status = 0; status <= 24; status += status == 10 ? 6 : 1)
         at += sprintf(at, "%s ", dsdn_status_name(status));

@@ -11,12 +11,10 @@ import json
 import os
 import random
 import shutil
-import sqlite3
 import time
 import urllib.parse
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
-from contextlib import closing
 from functools import partial
 from pathlib import Path
 
@@ -141,7 +139,7 @@ class Backups(Load):
 
 
 class Service(Load):
-    """A server that syncs each row to SQLite.  After a move, the rows that the standby did not get must be in the rescued copy."""
+    """A server that syncs each row to SQLite.  No move may lose one."""
 
     name, pause = "service", 1
 
@@ -176,24 +174,7 @@ class Service(Load):
         self._visit(f"/add/{name}")
         return name, ""
 
-    def collect_rescued(self) -> None:
-        """A later rescue replaces the copy, so this runs before each fault."""
-        status = json.loads(self.host.run("dsdn", "service", "status", "ledger", "--json", statuses=(0, 6)))["details"]
-        if not status.get("rescued"):
-            return
-        copy = self.host.folder / "rescued"
-        shutil.rmtree(copy, ignore_errors=True)
-        self.host.run("dsdn", "download", status["rescued"], "-o", str(copy))
-        with closing(sqlite3.connect(copy / "ledger.db")) as db:
-            self.records.run_each("INSERT OR IGNORE INTO rescued VALUES (?)", db.execute("SELECT name FROM rows"))
-
     def check(self) -> str:
         rows = set(persist(lambda: self._visit("/rows", 600)).split())
-        moved = [name for name, _ in self.acknowledged() if name not in rows]
-
-        def count() -> int:
-            self.collect_rescued()
-            return self.count([name for name in moved if not self.records.value("SELECT 1 FROM rescued WHERE name = ?", name)])
-
-        total = persist(count, pause=20) if moved else self.count([])
-        return f"{total - len(moved)} of {total} rows are in the database" + (", and the others were rescued after moves" if moved else "")
+        total = self.count([name for name, _ in self.acknowledged() if name not in rows])
+        return f"{total} of {total} rows are in the database"

@@ -22,7 +22,6 @@ CREATE TABLE IF NOT EXISTS sessions(begun_unix, seconds);
 CREATE TABLE IF NOT EXISTS payments(serial INTEGER PRIMARY KEY, author, nonce, sent, acknowledged, latency);
 CREATE UNIQUE INDEX IF NOT EXISTS payments_by_nonce ON payments(author, nonce);
 CREATE TABLE IF NOT EXISTS writes(load, name, digest, at, latency);
-CREATE TABLE IF NOT EXISTS rescued(name PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS failures(source, at, message);
 CREATE TABLE IF NOT EXISTS crashes(host, at, status);
 CREATE TABLE IF NOT EXISTS samples(host, life, at, memory, files, cpu, disk, latency);

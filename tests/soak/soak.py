@@ -82,6 +82,7 @@ class Soak:
         self.options, self.records = options, records
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("DSDN_", "DA_", "XDG_"))}
         environment.update(PATH=f"{options.bin}:{os.environ['PATH']}", LANG="C", LC_ALL="C", DSDN_NO_CACHE="1")
+        environment["DA_ALLOW_PLAIN_HTTP"] = "1"  # all hosts share one Celestia node
         environment["XDG_CACHE_HOME"] = os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache"))  # it has the images
         self.network = Network(options.folder, records, environment, periods_of(options))
         self.payments = Payments(self.network, options.rate)
@@ -137,7 +138,6 @@ class Soak:
         steps += [(self.payments.name, self.payments.pause, self.payments.step)]
         steps += [("nonces", 0.5, partial(self.payments.watch, host)) for host in self.network.validators]
         steps += [("progress", 300, self.say_progress)]
-        steps += [("rescue", 180, self.service.collect_rescued)] if self.service else []
         steps += [("replacement", 5, self.replace_host)] if self.options.replace else []
         pause = min(max(seconds / 1000, 5), 120)
         steps += [("samples", pause, partial(sample, host, records)) for host in self.network.hosts.values()]

@@ -28,6 +28,7 @@ static uint32_t data_mb; /* 0: /data is in memory */
 
 static const char *second_variable;
 static bool tunnels; /* outbound streams begin with CONNECT */
+static unsigned outbound_cnt;
 
 /* Each host sends its own name and port, except that port 9 is refused. */
 static inline void on_tunnel(void *self, struct mux_stream *s)
@@ -51,6 +52,7 @@ static inline void on_outbound(void *self, struct mux_stream *s, uint8_t kind, c
 {
     (void)self, (void)head, (void)head_len;
     assert_int_equal(kind, DSDN_GUEST_STREAM_OUTBOUND);
+    outbound_cnt++;
     if (tunnels) {
         mux_watch(s, on_tunnel, NULL);
         on_tunnel(NULL, s);

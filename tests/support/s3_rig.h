@@ -5,6 +5,7 @@
 #include "net/clock.h"
 #include "net/loop.h"
 #include "services/s3/api.h"
+#include "sinks/buckets/tails.h"
 #include "sinks/s3/hmac.h"
 #include "tests/support/space_rig.h"
 
@@ -31,7 +32,7 @@ static struct {
 
 static inline void gw_turn(bool wait)
 {
-    bool changed = fake_serve(rig.net);
+    bool changed = rig_serve();
     if (space_step(rig.sides[0].space, rig.now_ms, rig.net->time_ms)) {
         s3_api_wake(gw.api);
         changed = true;
@@ -73,15 +74,33 @@ static inline void gw_add_key(const char *id, struct s3_scope scope)
     RIG_OK(s3_keys_add(&gw.keys, &key, &rig.error));
 }
 
+/* A run's first write to a bucket waits for the log, which then names a tail. */
+static inline void gw_begin_tail(struct side *s)
+{
+    enum bucket_level level;
+    uint64_t serial;
+    RIG_OK(bucket_write(s->bucket, NULL, 0, 0, &serial, &rig.error));
+    RIG_OK((level = BUCKET_NODES, bucket_confirm(s->bucket, serial, CONFIRM_ONE, &level, &rig.error)));
+    side_flush(s);
+}
+
 /* It uses gw.options. */
 static inline void gw_start(void)
 {
     gw.options.space = side_start(0)->space;
+    if (gw.options.ack == S3_ACK_AUTO || gw.options.ack == S3_ACK_NODES) gw_begin_tail(&rig.sides[0]);
     RIG_OK(workers_new(2, loop_wake, &gw.loop, &gw.options.jobs, &rig.error));
     RIG_OK(s3_api_new(&gw.options, &gw.api, &rig.error));
     const struct dsdn_server_options options = {.loop = &gw.loop.uv, .host = "127.0.0.1", .routes = s3_api_routes, .self = gw.api, .bulk = true,
                                                 .connections_max = gw.connections};
     RIG_OK(dsdn_server_new(&options, &gw.server, &rig.error));
+}
+
+/* Another process that may write beside the gateway, as the commands of its home do. */
+static inline struct side *gw_start_command(void)
+{
+    rig.sides[1].options.writer = rig.sides[0].options.writer;
+    return side_start(1);
 }
 
 static inline void gw_stop(void)
@@ -98,6 +117,8 @@ static inline void gw_stop(void)
 static inline int gw_setup(void **state)
 {
     rig_setup(state);
+    rig.tails = fake_tails_new(TAIL_NODES);
+    rig.sides[0].options.claims = true;
     memset(&gw, 0, sizeof gw);
     RIG_OK(loop_open(&gw.loop, &rig.error));
     dsdn_text_init(&gw.got, 64 << 20, 0);

@@ -5,6 +5,7 @@
 #include "sinks/buckets/stream.h"
 #include "sinks/files/format.h"
 #include "tests/support/fake_remote.h"
+#include "tests/support/fake_tails.h"
 #include "tests/support/format_1.h"
 #include "tests/support/scratch.h"
 
@@ -23,6 +24,7 @@ struct side {
 
 static struct {
     struct fake_net *net;
+    struct fake_tails *tails; /* NULL, unless a test sets it before it starts a machine */
     struct dsdn_sign_key key;
     struct path dir;
     struct side sides[RIG_SIDES];
@@ -39,10 +41,17 @@ static void (*rig_check)(void);
 /* Not 0: rig_setup makes a network whose volumes begin at this size. */
 static uint32_t rig_volume_min;
 
+static inline bool rig_serve(void)
+{
+    if (rig.tails) rig.tails->now_ms = rig.now_ms;
+    const bool moved = rig.tails && fake_tails_serve(rig.tails);
+    return fake_serve(rig.net) || moved;
+}
+
 static inline void rig_step(void)
 {
     for (bool more = true; more;) {
-        more = fake_serve(rig.net);
+        more = rig_serve();
         for (int i = 0; i < RIG_SIDES; i++)
             if (rig.sides[i].space) more |= space_step(rig.sides[i].space, rig.now_ms, rig.net->time_ms);
     }
@@ -91,6 +100,7 @@ static inline int side_try_start(struct side *s)
 {
     s->writer = fake_join(rig.net, s->options.key ? s->options.key->public_key : NULL);
     s->options.remote = &s->writer->remote;
+    if (rig.tails && s->options.key) s->writer->remote.tails = fake_tails_join(rig.tails, s->options.key->public_key);
     int rc = space_open(&s->options, &s->space, &rig.error);
     if (!rc) (void)space_step(s->space, rig.now_ms, rig.net->time_ms);
     return rc;
@@ -134,6 +144,7 @@ static inline int rig_teardown(void **state)
     (void)state;
     for (int i = 0; i < RIG_SIDES; i++) side_stop(&rig.sides[i]);
     fake_free(rig.net);
+    if (rig.tails) fake_tails_free(rig.tails);
     scratch_remove(&rig.dir);
     return 0;
 }

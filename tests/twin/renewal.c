@@ -33,16 +33,26 @@ struct fact *renewal_of(struct twin *t, const struct fact *contract)
     return NULL;
 }
 
-static bool is_wanted(const struct fact *renewal, const uint8_t *node)
+static bool is_wanted(struct twin *t, const struct fact *renewal, const uint8_t *node)
 {
-    return set_count(renewal, "nodes") == 0 || lists(renewal, "nodes", node);
+    const uint8_t *wallet = get_bytes(node_of(t, node), "operator");
+    bool is_named = false;
+    char name[47];
+    if (set_count(renewal, "nodes") + get_len(renewal, "operators") + get(renewal, "recommended") == 0)
+        return true;
+    for (uint32_t at = 0; at < get_len(renewal, "operators"); at += 32)
+        is_named |= same(get_bytes(renewal, "operators") + at, wallet);
+    operator_parameter(wallet, name);
+    const bool is_recommended = get(renewal, "recommended") && twin_parameter(t, name) == 1;
+    if (is_named || is_recommended) saw(t, OPERATOR_WANTED);
+    return is_named || is_recommended || lists(renewal, "nodes", node);
 }
 
 static bool is_acceptable(struct twin *t, const struct fact *renewal, const uint8_t *node)
 {
     const struct fact *worker = row_of(t, "worker", node);
     return sells_to(t, node, get_bytes(renewal, "buyer")) && get(worker, "cpu") >= get(renewal, "cpu") &&
-           get(worker, "memory_mb") >= get(renewal, "memory_mb") && is_wanted(renewal, node);
+           get(worker, "memory_mb") >= get(renewal, "memory_mb") && is_wanted(t, renewal, node);
 }
 
 static uint64_t next_price(struct twin *t, const struct fact *renewal)
@@ -252,8 +262,8 @@ static verdict terms_fit(struct twin *t, const struct fact *renewal, const struc
 
 verdict renewal_set(struct twin *t)
 {
-    static const char *const copied[] = {"limit", "price", "programs",  "tier", "slots",
-                                         "hours", "cpu",   "memory_mb", "apart"};
+    static const char *const copied[] = {"limit", "price", "programs",  "tier",  "slots",
+                                         "hours", "cpu",   "memory_mb", "apart", "recommended"};
     struct key k = quote_key(t);
     key_number(&k, number(t, "place"), 1);
     struct fact *renewal = facts_find(&t->facts, "renewal", &k);
@@ -274,6 +284,7 @@ verdict renewal_set(struct twin *t)
     }
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++) set(renewal, copied[i], number(t, copied[i]));
     put_bytes(renewal, "nodes", bytes(t, "nodes"), 32 * count(t, "nodes"));
+    put_bytes(renewal, "operators", bytes(t, "operators"), 32 * count(t, "operators"));
     if (contract && contract != current(t, renewal)) {
         uint64_t hours = get(contract, "hours");
         put_bytes(renewal, "contract", contract->key.bytes, 32);

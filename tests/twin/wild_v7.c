@@ -45,6 +45,19 @@ static void name_order(struct wild *w, struct draft *d, const struct fact *row, 
     }
 }
 
+/* Those of some nodes, so that they have offers. */
+static struct dsdn_list some_operators(struct wild *w)
+{
+    uint8_t *ids = room(w, 64);
+    for (int i = 0; i < 2; i++) {
+        const struct fact *node = some(w, "node");
+        memcpy(ids + 32 * i, node ? get_bytes(node, "operator") : id_of(a_wallet(w)), 32);
+    }
+    const uint32_t cnt = same(ids, ids + 32) ? 1 : 2;
+    sort_ids(ids, cnt);
+    return (struct dsdn_list){ids, cnt, 32 * cnt};
+}
+
 static void make_renewal_set(struct wild *w, struct draft *d)
 {
     static const uint64_t limits[] = {0, 2500, 10000, 100000000, 100000000, UINT64_MAX};
@@ -73,6 +86,8 @@ static void make_renewal_set(struct wild *w, struct draft *d)
         sort_ids(ids, cnt);
         e->nodes = (struct dsdn_list){ids, cnt, 32 * cnt};
     }
+    if (d->version >= 2 && one_in(w, 3)) e->operators = some_operators(w);
+    if (d->version >= 2) e->recommended = one_in(w, 4);
     if (contract && one_in(w, 3)) {
         name_order(w, d, contract, get_bytes(contract, "order_key"));
         e->contract = row_id(w, contract->key.bytes);

@@ -468,10 +468,10 @@ static void workers_are_ranked_by_reputation(void **unused)
     put_workers();
     setting("worker_score_min", 50);
     list(MARKET_WORKERS, 0);
-    writes("{'list':[{'id':'#A','operator':'#O','status':'active','slots':8,'open_slots':5,'linux':true,'results':6,'timely':5,'success_bps':9000,"
+    writes("{'list':[{'id':'#A','operator':'#O','recommended':false,'status':'active','slots':8,'open_slots':5,'linux':true,'results':6,'timely':5,'success_bps':9000,"
            "'eligible':true,'attestation':{'score':50,'passed':true,'mflops':4000,'flagged':true,'claimed':{'device':'RTX','vram_mb':8192,'driver':'#D',"
            "'pci':'10de:2204'}}},{'id':'#B','slots':4,'open_slots':0,'reputation':5000,'success_bps':null,'eligible':false,'attestation':null}]}");
-    mentions("90 %        6        5           50     4000  yes       \n");
+    mentions("90 %        6        5           50     4000  yes       4f4f4f4f4f4f  no           \n");
     omits("benchmark");
     only_a_is_found_by(MARKET_WORKERS, "AO");
     list(MARKET_WORKERS, 'B');

@@ -304,6 +304,11 @@ static long act(const char *name)
     ACTION("write", write(file, operand, strlen(operand)));
     ACTION("cut", ftruncate(file, number));
     ACTION("sync", fsync(file));
+    ACTION("sync-data", fdatasync(file));
+    ACTION("sync-disk", syncfs(file));
+    ACTION("sync-map", msync((void *)mapped, MIB, MS_SYNC));
+    ACTION("sync-folder", fsync(open(operand, O_RDONLY | O_DIRECTORY)));
+    ACTION("open-syncing", file = open(operand, O_RDWR | O_CREAT | O_DSYNC, 0640));
     ACTION("room", print_room());
     ACTION("within", (scrambled = operand) != NULL);
     ACTION("scramble", scramble());

@@ -234,6 +234,7 @@ static void put_worker(struct dsdn_text *t, const struct market_query *q, uint32
     dsdn_text_member_hex(t, "id", w->node, 32);
     put_name(t, "name", n->label, n->label_len);
     dsdn_text_member_hex(t, "operator", n->operator, 32);
+    put_flag(t, "recommended", dsdn_operator_allowed(s, n->operator));
     dsdn_text_member_string(t, "status", report_node_status(n));
     dsdn_text_member_u64(t, "slots", w->slots);
     dsdn_text_member_u64(t, "open_slots", w->on_ring ? dsdn_book_open_slots(s, w).slots : 0);

@@ -124,6 +124,10 @@ int govern_change_list(const struct govern *g, const char *const *words, uint32_
     if (rc) return rc;
     if (!actions->cnt) return dsdn_fail(error, DSDN_E_EXISTS, "NO_EFFECT: no key is left to change");
     govern_tell("list", "%s", purpose_of_list(s));
+    govern_tell("services", "%s",
+                lists
+                    ? "listed operators are recommended, so they can get users' secrets without being chosen"
+                    : "they are no longer recommended, and get no further services unless users choose them");
     if (!lists) tell_remaining_nodes(s, keys, cnt);
     return DSDN_OK;
 }

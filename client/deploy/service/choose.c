@@ -1,9 +1,8 @@
 /* choose.c: gathers the candidates for a plan from the order book, and asks the chosen ones whether they
- * live. */
+ * live.  Only nodes of chosen operators are candidates (operators.c). */
 #include "client/deploy/service/contact.h"
 
 #include "client/money/fee.h"
-#include "client/work/privacy.h"
 #include "client/work/terms.h"
 #include "roles/amount.h"
 #include "roles/book/book.h"
@@ -12,7 +11,6 @@
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 #include "statemachine/partial.h"
-#include "views/market/market.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -20,17 +18,20 @@
 enum {
     CANDIDATES_MAX = 256,
     SHELF_CANDIDATES = 24, /* the cheapest of each tier and term ... */
-    SHELF_ROWS = 1024,     /* ... among so many offers */
+    SHELF_ROWS = 1024,     /* ... among so many offers of chosen operators */
     ASKED_MAX = OWNED_NODES_MAX / 2, /* nodes, after which no more are tried for the sake of `outbound` */
     OFFERS_MS = 15000,
     RESTART_MS = 5000, /* that a listed node gets to answer again */
     PAYLOAD_LEN = 120, /* of an order, at most */
-    RENEWAL_LEN = 640,
+    RENEWAL_LEN = 880,
     SPARE_COMMITS = 4  /* for the deployment's own bucket */
 };
 
 struct market {
     struct owned *service;
+    struct consent consent;
+    bool seeks_strangers; /* the candidates are the nodes that `consent` does not allow */
+    bool has_strangers;   /* one of those has an offer or a contract */
     struct slot_wish wish;
     struct slot_candidate candidates[CANDIDATES_MAX];
     size_t cnt;
@@ -61,15 +62,21 @@ static enum slot_calls calls_of(const struct owned *s, const uint8_t node[32])
     return calls == SLOT_CALLS_UNASKED && s->node_cnt >= ASKED_MAX ? SLOT_CALLS_REFUSED : calls;
 }
 
+static bool is_admitted(struct market *m, const uint8_t node[32])
+{
+    const struct owned *s = m->service;
+    const bool is_chosen = client_consent_allows(s->client, &m->consent, node) || (s->only_renews && owned_has_service(s, node));
+    m->has_strangers |= !is_chosen;
+    return is_chosen != m->seeks_strangers;
+}
+
 static struct slot_candidate *candidate_of(struct market *m, const uint8_t node[32])
 {
     const struct owned *s = m->service;
     const struct dsdn_state *state = owned_state(s);
-    char hex[65];
     for (size_t i = 0; i < m->cnt; i++)
         if (dsdn_equal32(m->candidates[i].node, node)) return &m->candidates[i];
-    dsdn_hex_encode(node, 32, hex);
-    if (m->cnt == CANDIDATES_MAX || (*s->version.on && !strstr(s->version.on, hex))) return NULL;
+    if (m->cnt == CANDIDATES_MAX || !is_admitted(m, node)) return NULL;
     uint32_t worker_row = dsdn_worker_find(state, node), node_row = dsdn_node_find(state, node),
              seller_row = dsdn_seller_find(state, node);
     if (worker_row == DSDN_NO_ROW || node_row == DSDN_NO_ROW) return NULL;
@@ -95,9 +102,10 @@ static void add_offers(struct market *m, struct dsdn_walk *walk)
     const struct owned *s = m->service;
     uint64_t now_ms = agent_now(s->client);
     size_t enough = m->cnt + SHELF_CANDIDATES;
-    for (uint32_t seen = 0, row;
-         seen < SHELF_ROWS && m->cnt < enough && (row = dsdn_walk_next(walk)) != DSDN_NO_ROW; seen++) {
+    for (uint32_t seen = 0, row; seen < SHELF_ROWS && m->cnt < enough && (row = dsdn_walk_next(walk)) != DSDN_NO_ROW;) {
         const struct dsdn_row_quote *q = dsdn_quote_at(owned_state(s), row);
+        if (!is_admitted(m, q->owner)) continue; /* strangers cannot hide the others behind cheap offers */
+        seen++;
         const struct slot_offer offer = {q->price, q->hours, q->tier};
         if (q->side != DSDN_QUOTE_OFFER || q->programs != DSDN_PROGRAMS_IMAGES || q->expiry <= now_ms)
             continue;
@@ -125,6 +133,8 @@ static void gather(struct market *m)
     struct dsdn_row_contract contracts[OWNED_NODES_MAX];
     struct dsdn_walk walk;
     m->cnt = 0;
+    m->has_strangers = false;
+    if (!m->consent.any) (void)dsdn_table_whole(owned_state(s), dsdn_TABLE_node); /* in one round trip */
     service_listing_follow(owned_state(s), &s->listed);
     for (uint32_t i = 0; i < s->listed.place_cnt; i++) (void)candidate_of(m, s->listed.places[i].node);
     for (uint32_t i = owned_contracts(s, contracts); i--;) {
@@ -147,27 +157,32 @@ static void gather(struct market *m)
         }
 }
 
-/* --on becomes part of the version, so that renewals keep to it. */
-static int resolve_nodes(struct owned *s, struct dsdn_error *error)
+/* Without one, waiting for offers is in vain. */
+static bool has_chosen_worker(const struct market *m, const struct slot_plan *plan)
 {
-    const struct privacy *named = s->options.privacy;
-    char hex[65], *list = s->version.on;
-    if (!named) return DSDN_OK;
-    memset(list, 0, VERSION_TEXT_CAP);
-    if (named->on_cnt == 1 && strcmp(*named->on, "any") == 0) return DSDN_OK;
-    for (uint32_t i = 0; i < named->on_cnt; i++) {
-        size_t len = strlen(list);
-        uint32_t row;
-        (void)dsdn_table_whole(owned_state(s), dsdn_TABLE_worker);
-        int rc = market_find(owned_state(s), dsdn_TABLE_worker, "worker", named->on[i], &row, error);
-        if (rc) return rc;
-        if (len + sizeof hex >= VERSION_TEXT_CAP)
-            return dsdn_fail(error, DSDN_E_USAGE, "--on takes at most %zu nodes",
-                             VERSION_TEXT_CAP / sizeof hex);
-        dsdn_hex_encode(dsdn_worker_at(owned_state(s), row)->node, 32, hex);
-        (void)snprintf(list + len, VERSION_TEXT_CAP - len, "%s%s", len ? "," : "", hex);
+    const struct owned *s = m->service;
+    const struct dsdn_table *workers = m->consent.any ? NULL : dsdn_table_whole(owned_state(s), dsdn_TABLE_worker);
+    for (uint32_t row = 0; workers && row < workers->row_end; row++) {
+        if (!dsdn_table_live(workers, row)) continue;
+        const uint8_t *node = dsdn_worker_at(owned_state(s), row)->node;
+        if (client_consent_allows(s->client, &m->consent, node) && !(plan->cnt && dsdn_equal32(node, plan->choices[0].candidate.node))) return true;
     }
-    return DSDN_OK;
+    return !workers;
+}
+
+/* The best node of an operator that is not chosen, to go with the plan.  It is told nothing yet. */
+static bool find_stranger(const struct market *m, const struct slot_plan *plan, uint8_t node[32])
+{
+    struct market others = {.service = m->service, .consent = m->consent, .seeks_strangers = true, .wish = m->wish};
+    size_t kept = 0;
+    others.wish.nodes = 1;
+    gather(&others);
+    for (size_t i = 0; i < others.cnt; i++)
+        if (!plan->cnt || !are_related(m->service, others.candidates[i].operator, plan->choices[0].candidate.operator))
+            others.candidates[kept++] = others.candidates[i];
+    const struct slot_plan best = slot_plan_make(others.candidates, kept, &others.wish);
+    if (best.cnt) memcpy(node, best.choices[0].candidate.node, 32);
+    return best.cnt;
 }
 
 /* ---- asking ---- */
@@ -237,9 +252,9 @@ static int await_plan(struct market *m, struct contact *contact, struct slot_pla
 {
     int rc = DSDN_OK;
     for (uint64_t end = clock_ticks() + OFFERS_MS; !rc && !(rc = find_plan(m, contact, plan, error));) {
-        bool is_final = m->service->listed.place_cnt || m->least_price || m->most_memory_mb ||
-                        (plan->cnt && *m->service->version.on);
-        if (plan->cnt == m->wish.nodes || is_final || clock_ticks() > end) break;
+        if (plan->cnt == m->wish.nodes || clock_ticks() > end) break;
+        if (m->service->listed.place_cnt || m->least_price || m->most_memory_mb) break;
+        if (!has_chosen_worker(m, plan) && (plan->cnt || m->has_strangers)) break;
         rc = contact_pause(contact, CONTACT_POLL_MS, error);
     }
     return rc;
@@ -258,6 +273,19 @@ static int await_sized_plan(struct market *m, struct contact *contact, struct sl
     agent_info(s->client, TR(s->client, "%s gets %u MiB of memory, the most that a node offers"), s->name,
                (unsigned)s->version.memory_mb);
     return await_plan(m, contact, plan, error);
+}
+
+/* The user is asked only for places that the chosen operators cannot fill. */
+static int await_accepted_plan(struct market *m, struct contact *contact, struct slot_plan *plan, struct dsdn_error *error)
+{
+    struct owned *s = m->service;
+    uint8_t node[32];
+    int rc = await_sized_plan(m, contact, plan, error);
+    while (!rc && plan->cnt < m->wish.nodes && owned_can_ask(s, &m->consent) && find_stranger(m, plan, node)) {
+        rc = owned_ask_about(s, &m->consent, node, error);
+        if (!rc && !s->has_declined) rc = find_plan(m, contact, plan, error);
+    }
+    return !rc && !plan->cnt && s->has_declined ? dsdn_fail(error, DSDN_E_INTERRUPTED, "no node got the service") : rc;
 }
 
 static int apply_terms(struct owned *s, const struct slot_plan *plan, struct dsdn_error *error)
@@ -292,7 +320,20 @@ static int explain_shortage(const struct market *m, struct dsdn_error *error)
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE,
         "no reachable node of another owner%s offers a slot for images for a day or more; `dsdn market book` lists the offers",
-        *v->on ? ", among those of --on," : "");
+        m->has_strangers ? ", among those that are recommended or chosen with --on," : "");
+}
+
+/* Without a plan.  It is the user's turn if nobody is chosen who could ever have a slot. */
+static int explain_failure(const struct market *m, const struct slot_plan *plan, struct dsdn_error *error)
+{
+    const struct owned *s = m->service;
+    char command[DEPLOY_NAME_CAP + 32] = "deploy";
+    if (!m->has_strangers || has_chosen_worker(m, plan)) return explain_shortage(m, error);
+    if (s->deployed) (void)snprintf(command, sizeof command, "service %s %s", s->listed.place_cnt ? "renew" : "start", s->name);
+    return dsdn_fail(error, s->only_renews ? DSDN_E_INCOMPLETE : DSDN_E_USAGE,
+                     "an operator can read the secrets and the data of %s, and none with a slot is recommended by the network or chosen by you; "
+                     "choose with `dsdn %s --on NODE`, `--on OPERATOR` or `--on any`; `dsdn market workers` lists them",
+                     s->name, command);
 }
 
 static void tell_renewal(const struct market *m, const struct slot_plan *plan)
@@ -402,11 +443,11 @@ static int choose(struct owned *s, struct contact *contact, struct slot_plan *pl
                                 .self = s}};
     s->version.hours = m.wish.hours;
     int rc = client_market_admitted(s->client, error);
-    if (!rc) rc = resolve_nodes(s, error);
-    if (!rc) rc = await_sized_plan(&m, contact, plan, error);
+    if (!rc) rc = owned_settle_choice(s, &m.consent, error);
+    if (!rc) rc = await_accepted_plan(&m, contact, plan, error);
     if (!rc) rc = check_nodes(contact, plan, error);
     if (!rc && plan->cnt) rc = apply_terms(s, plan, error);
-    return rc ? rc : plan->cnt ? confirm(&m, plan, balance, error) : explain_shortage(&m, error);
+    return rc ? rc : plan->cnt ? confirm(&m, plan, balance, error) : explain_failure(&m, plan, error);
 }
 
 int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error)

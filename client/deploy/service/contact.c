@@ -154,6 +154,8 @@ int contact_ask(struct contact *c, enum service_request kind, struct dsdn_view b
         uint64_t generation = answers[i].status.probe.generation;
         if (generation > s->generation && generation < agent_now(s->client) + DSDN_DAY_MS)
             s->generation = generation;
+        if (!rc && contact_reached(&answers[i]) && answers[i].status.probe.role != SERVICE_ENDED)
+            owned_note_running(s, answers[i].node);
     }
     return rc;
 }
@@ -232,6 +234,7 @@ int contact_find_active(struct contact *c, struct contact_answer *found, struct 
         bool may_take_over = false;
         for (uint32_t i = 0; i < s->listed.place_cnt; i++)
             may_take_over |= answers[i].status.probe.role != SERVICE_ENDED;
+        if ((rc = contact_settle_outdated(c, answers, s->listed.place_cnt, error))) break;
         if (!may_take_over || clock_ticks() > end)
             return dsdn_fail(
                 error, DSDN_E_IO,

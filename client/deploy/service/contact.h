@@ -63,13 +63,22 @@ int contact_check_node(struct contact *c, const uint8_t node[32], enum slot_call
 /* contact_survey asks the listed nodes for their status.  *active is an index, or -1. */
 int contact_survey(struct contact *c, struct contact_answer answers[SERVICE_NODES_MAX], int *active,
                    struct dsdn_error *error);
-/* contact_find_active waits out a move.  IO: no node runs the service. */
+/* contact_find_active waits out a move.  IO: no node runs the service.  Also as contact_settle_outdated. */
 int contact_find_active(struct contact *c, struct contact_answer *active, struct dsdn_error *error);
 
 static inline bool contact_reached(const struct contact_answer *answer)
 {
     return answer->code == MUX_OK || answer->code == MUX_ELSEWHERE;
 }
+
+/* ---- take_over.c ---- */
+
+/* NULL unless the service waits for its owner.  Otherwise the node with the newest copy. */
+const struct contact_answer *contact_find_outdated(const struct contact_answer *answers, uint32_t cnt);
+int owned_fail_outdated(const struct owned *s, const struct service_status *status, struct dsdn_error *error);
+/* If it waits, this has that node start with the owner's consent, and is INCOMPLETE for other commands. */
+int contact_settle_outdated(struct contact *c, const struct contact_answer *answers, uint32_t cnt,
+                            struct dsdn_error *error);
 
 /* logs.c: passes the last lines of a node's log on as warnings. */
 void contact_show_log(struct contact *c, const uint8_t node[32]);

@@ -52,7 +52,7 @@ static int join(const struct settings *settings, enum setting key, const char *s
     return DSDN_OK;
 }
 
-/* The length of contracts and the accepted nodes stay as they were, unless options change them. */
+/* The length of contracts and the chosen operators stay as they were, unless options change them. */
 static int apply_settings(const struct launch *l, struct service_version *v, struct dsdn_error *error)
 {
     const struct settings *settings = &l->project->settings;
@@ -291,6 +291,7 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
                "%s runs with %u MiB of memory, and later deployments begin with that; `memory` sets another size"),
             s->name, (unsigned)s->version.memory_mb);
     owned_warn_of_lost_files(s);
+    owned_tell_one_disk(s);
     rc = owned_lock_out(s, error);
     *d = s->deployment;
     d->has_no_port = s->version.has_no_port;
@@ -369,7 +370,7 @@ static int roll_back(struct launch *l, struct service_version *version, struct d
     int rc = DSDN_OK;
     shipped_open(&l->shipped, s);
     if (s->deployed)
-        memcpy(version->on, s->version.on, sizeof version->on); /* today's secrets go only to today's nodes */
+        memcpy(version->on, s->version.on, sizeof version->on); /* today's secrets go only to today's operators */
     if (s->deployed && keep_of(&s->version) && !keep_of(version))
         rc = keep_turn_on(version, keep_of(&s->version), error); /* a rollback does not turn keeping off */
     s->deployment = *d;

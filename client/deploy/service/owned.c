@@ -71,6 +71,7 @@ static int read_bucket(struct owned *s, struct store *store, struct dsdn_error *
     remote_status(store->space->remote, &status);
     s->commit_fee = status.commit_fees;
     s->replaced = (struct bucket_version){0};
+    s->has_new_choice = false;
     s->deployment = (struct deployment){.time_ms = 0};
     int rc = store_select(store, s->name, &why);
     if (!rc) rc = store_version(store, &s->replaced, &why);
@@ -79,6 +80,7 @@ static int read_bucket(struct owned *s, struct store *store, struct dsdn_error *
         return dsdn_fail(error, DSDN_E_IO, "the record of %s cannot be read now", s->name);
     s->deployed = !rc && dsdn_equal32(s->deployment.service.id, s->id);
     owned_find_key(s);
+    s->recorded = s->deployed ? s->deployment.service : (struct service_listing){.place_cnt = 0};
     if (s->deployed) owned_follow_holders(s, &s->deployment.service);
     s->listed = s->deployed ? s->deployment.service : (struct service_listing){.place_cnt = 0};
     if (s->deployed && (rc = owned_read_version(store, store->bucket, &s->version, &why)) == DSDN_E_MALFORMED)
@@ -211,7 +213,8 @@ int owned_commit(struct owned *s, struct dsdn_error *error)
     if (!rc) {
         warn_of_former_nodes(s);
         s->deployed = true;
-        s->listed = d->service;
+        s->listed = s->recorded = d->service;
+        s->has_new_choice = false;
         owned_remember(s, s->listed.place_cnt > 0);
         client_space_tidy(store.space);
     }

@@ -12,6 +12,7 @@
 #include "client/deploy/store.h"
 #include "client/money/service_costs.h"
 #include "client/work/layer_reads.h"
+#include "client/work/privacy_consent.h"
 #include "roles/book/queries.h"
 #include "sinks/images/manifest.h"
 #include "sinks/service/places.h"
@@ -40,10 +41,12 @@ struct owned {
     /* From owned_load.  The caller of owned_roll_out changes the second group. */
     bool deployed; /* as a service */
     struct service_listing listed; /* with the present places */
+    struct service_listing recorded; /* with those that the owner has named */
     struct bucket_version replaced;
     uint64_t commit_fee;
     uint8_t variables_hash[32], outbound_hash[32]; /* of the deployed version */
     struct service_description *running; /* from owned_open_current; NULL: unknown */
+    uint8_t lease_holder[32];            /* likewise: the last node that has written /data; zero: unknown */
 
     struct deployment deployment;
     struct service_version version; /* without a manifest if it cannot be read */
@@ -62,6 +65,10 @@ struct owned {
     uint8_t checked_on[32]; /* the same for the last check */
     char check_word[24];    /* with which that node's log reports the stop after the check; "": it will not */
     bool seeks_calls;       /* a plan may leave a node because it refuses the hosts of `outbound` */
+    bool only_renews;       /* a plan may keep a node whose operator was never chosen */
+    bool has_new_choice;    /* of operators, which is not committed yet */
+    bool has_declined;      /* a question about an operator, so no other is put */
+    const struct services_consent *consent; /* NULL: the command gives up no confirmed write */
     bool is_left_down;      /* by the last owned_while_stopped */
     bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */
 
@@ -72,6 +79,7 @@ struct owned {
         enum slot_calls calls;
     } nodes[OWNED_NODES_MAX];
     uint32_t node_cnt;
+    bool has_live_holder; /* one that is known to have the service has answered */
     uint64_t generation; /* the highest */
     bool has_come_up, lacked_memory; /* what became of the last one that it has signed */
     char conflicts[OWNED_CONFLICTS_CAP]; /* files that both it and the program have changed */
@@ -137,7 +145,7 @@ int owned_buy(struct owned *s, const struct slot_plan *plan, struct dsdn_error *
 /* owned_cancel_unlisted ends the contracts that the bucket does not list, and has the others renewed. */
 int owned_cancel_unlisted(struct owned *s, struct dsdn_error *error);
 
-/* ---- renewals.c; all but the last work within a call ---- */
+/* ---- renewals.c; all but owned_limit_renewals and owned_tell_limits work within a call ---- */
 
 void owned_order(const struct owned *s, uint8_t order[32]);
 /* The highest price at which a slot of today's price is renewed, and the limit for 30 days of it. */
@@ -147,10 +155,14 @@ uint64_t owned_renewal_limit(uint64_t price);
 int owned_set_renewals(struct owned *s, struct dsdn_error *error);
 /* It includes owned_wake_renewals, which has vacant ones search now if the account can pay. */
 int owned_wake_renewals(struct owned *s, struct dsdn_error *error);
+/* owned_limit_renewals is due between owned_buy and a description: nodes hand that to whomever a renewal
+ * names, so none may still lead to a node that is neither chosen nor among the deployment's places. */
+int owned_limit_renewals(struct owned *s, struct dsdn_error *error);
 struct owned_renewals {
     uint32_t cnt, vacant_cnt;
     uint64_t limit, price; /* of all, and the highest */
     uint64_t wakes_ms; /* the next search of one that needs waking; 0: none does */
+    bool takes_any_node;   /* as a successor */
     bool is_outbid;        /* a node asks for more, and will be left */
 };
 struct owned_renewals owned_renewals(const struct owned *s);
@@ -173,18 +185,40 @@ uint64_t owned_data_drawable(const struct owned *s);
 /* 0 removes the payer.  The same transaction removes it from the space `replaced`, which may be NULL. */
 int owned_set_data_limit(struct owned *s, uint64_t limit, const uint8_t *replaced, struct dsdn_error *error);
 
+/* ---- operators.c; all but owned_check_places work within a call ---- */
+
+/* The version's choice, with the home's answers. */
+struct consent owned_consent(const struct owned *s);
+/* owned_settle_choice also applies --on, and puts the result into the version. */
+int owned_settle_choice(struct owned *s, struct consent *c, struct dsdn_error *error);
+bool owned_can_ask(const struct owned *s, const struct consent *c);
+/* owned_ask_about adds the node's operator to the choice and the home's answers, or sets has_declined. */
+int owned_ask_about(struct owned *s, struct consent *c, const uint8_t node[32], struct dsdn_error *error);
+/* The node is listed, and has the secrets already or is getting them from the other node. */
+bool owned_has_service(const struct owned *s, const uint8_t node[32]);
+/* A node has answered that it runs the service, or stands by. */
+void owned_note_running(struct owned *s, const uint8_t node[32]);
+/* owned_check_places is due before a command without a plan changes anything.  It may ask.  USAGE. */
+enum owned_news { OWNED_NOTHING_NEW, OWNED_NEW_CONTENT };
+int owned_check_places(struct owned *s, enum owned_news news, struct dsdn_error *error);
+/* What a description for the deployment's places may contain.  USAGE: it must not be made. */
+int owned_secrets_for_places(const struct owned *s, struct dsdn_view *secrets, struct dsdn_error *error);
+void owned_warn_of_operators(const struct owned *s);
+
 /* ---- choose.c ---- */
 
-/* owned_choose plans with nodes that answer, and states the price.  It pays nothing. */
+/* owned_choose plans with nodes of chosen operators that answer, and states the price.  It pays nothing. */
 int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error);
 
-/* ---- terms.c; both work within a call ---- */
+/* ---- terms.c; the first two work within a call ---- */
 
 /* owned_fit_max_cost sets the version's `max_price` and `save_limit` so that they keep to `max_cost`, with
  * nodes that cost up to `price` today.  INCOMPLETE: no values do. */
 int owned_fit_max_cost(struct owned *s, uint64_t price, struct dsdn_error *error);
 /* INCOMPLETE, USAGE: the network or the settings cannot give the deployment's tier. */
 int owned_check_tier(const struct owned *s, struct dsdn_error *error);
+/* Says what a service without a standby risks. */
+void owned_tell_one_disk(const struct owned *s);
 
 /* ---- funds.c: the space of /data.  Those without `error` work within a call. ---- */
 
@@ -235,6 +269,7 @@ int owned_check_layers(const struct owned *s, struct dsdn_error *error);
 
 /* report.c */
 void owned_write_link(const struct owned *s, char link[SERVICES_LINK_CAP]);
+void owned_warn_of_moves(const struct owned *s, const struct service_status *active);
 void owned_warn_of_data(const struct owned *s, const struct service_status *active);
 /* Has the active node save /data, and waits for that. */
 int owned_save(struct owned *s, struct dsdn_error *error);

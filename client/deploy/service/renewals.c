@@ -1,14 +1,20 @@
 /* renewals.c: has the log renew a service's contracts from the owner's account (docs/rules/book.md).
  *
  * There is one renewal for each node that the service should have.  They are set only once the bucket lists
- * the contracts, so a command that is killed never leaves one behind that pays for nothing. */
+ * the contracts, so a command that is killed never leaves one behind that pays for nothing.
+ *
+ * A successor gets the secrets, so a renewal names the owner's choice (operators.c).  What it cannot name as
+ * operators, which is everything on protocol 7, it names as the nodes that those have today. */
 #include "client/deploy/service/owned.h"
 
 #include "client/light.h"
 #include "roles/amount.h"
+#include "roles/book/book.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
+#include "roles/rules.h"
 #include "roles/work/queries.h"
+#include "statemachine/partial.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -20,7 +26,9 @@ struct wish {
     uint8_t order[32];
     uint64_t price;
     uint8_t nodes[NODES_MAX][32];
-    uint32_t node_cnt, cnt;
+    uint8_t operators[DSDN_RENEWAL_OPERATORS][32];
+    uint32_t node_cnt, operator_cnt, cnt;
+    bool recommended;
     uint8_t tier;
     const struct dsdn_row_contract *contracts[SERVICE_NODES_MAX]; /* by place; NULL: the log finds one */
 };
@@ -51,31 +59,80 @@ uint64_t owned_renewal_limit(uint64_t price)
     return price * DSDN_BOOK_HOURS_MAX / 4 * 5;
 }
 
-static int compare_nodes(const void *a, const void *b)
+/* ---- successors ---- */
+
+static int compare_keys(const void *a, const void *b)
 {
     return memcmp(a, b, 32);
 }
 
-static void accept_node(struct wish *w, const uint8_t node[32])
+static bool has_node(const struct wish *w, const uint8_t node[32])
 {
     for (uint32_t i = 0; i < w->node_cnt; i++)
-        if (dsdn_equal32(w->nodes[i], node)) return;
-    if (w->node_cnt < NODES_MAX) memcpy(w->nodes[w->node_cnt++], node, 32);
+        if (dsdn_equal32(w->nodes[i], node)) return true;
+    return false;
 }
 
-/* Without a standby, nobody could hand the service to another node. */
-static void list_nodes(const struct owned *s, struct wish *w)
+static void accept_node(struct wish *w, const uint8_t node[32])
 {
-    const char *on = s->version.on;
-    uint8_t node[32];
-    if (w->cnt > 1 && !*on) return;
-    for (uint32_t i = 0; i < s->listed.place_cnt; i++) accept_node(w, s->listed.places[i].node);
-    for (size_t at = 0; w->cnt > 1 && at + 64 <= strlen(on); at += 65)
-        if (dsdn_hex_decode(on + at, 32, node) && dsdn_node_find(owned_state(s), node) != DSDN_NO_ROW)
-            accept_node(w, node);
-    qsort(w->nodes, w->node_cnt, sizeof *w->nodes, compare_nodes);
-    w->cnt = MIN(w->cnt, w->node_cnt);
+    if (!has_node(w, node) && w->node_cnt < NODES_MAX) memcpy(w->nodes[w->node_cnt++], node, 32);
 }
+
+/* Moves from the choice to the wish what a renewal can name as it is. */
+static void take_operators(struct consent *rest, struct wish *w)
+{
+    uint32_t kept = 0;
+    for (const struct consent_name *n = rest->names; n < rest->names + rest->cnt; n++)
+        if (n->is_operator && w->operator_cnt < DSDN_RENEWAL_OPERATORS)
+            memcpy(w->operators[w->operator_cnt++], n->id, 32);
+        else
+            rest->names[kept++] = *n;
+    rest->cnt = kept;
+    w->recommended = rest->recommended;
+    rest->recommended = false;
+    qsort(w->operators, w->operator_cnt, sizeof *w->operators, compare_keys);
+}
+
+/* The lowest key, so that every machine finds the same.  NULL: there is no further one. */
+static const uint8_t *next_fit_node(const struct owned *s, const struct consent *c, const struct wish *w)
+{
+    const struct dsdn_state *state = owned_state(s);
+    const struct dsdn_table *workers = dsdn_table_whole(state, dsdn_TABLE_worker);
+    const uint8_t *next = NULL;
+    (void)dsdn_table_whole(state, dsdn_TABLE_node);
+    for (uint32_t row = 0; row < workers->row_end; row++) {
+        if (!dsdn_table_live(workers, row)) continue;
+        const struct dsdn_row_worker *worker = dsdn_worker_at(state, row);
+        if (worker->programs == DSDN_PROGRAMS_IMAGES && worker->memory_mb >= s->version.memory_mb &&
+            (!next || compare_keys(worker->node, next) < 0) && !has_node(w, worker->node) &&
+            client_consent_allows(s->client, c, worker->node) &&
+            !dsdn_seller_refusal(state, worker->node, agent_now(s->client)))
+            next = worker->node;
+    }
+    return next;
+}
+
+/* Without a standby, nobody could hand the service to another node.  The present nodes are named in any case,
+ * so that the service outlasts a recommendation, and no list is ever empty, which would mean any node. */
+static void list_successors(const struct owned *s, const struct service_listing *present, struct wish *w)
+{
+    struct consent rest = client_consent_read(s->version.on);
+    if (w->cnt > 1 && rest.any) return;
+    for (uint32_t i = 0; i < present->place_cnt; i++) accept_node(w, present->places[i].node);
+    if (w->cnt > 1) {
+        if (dsdn_state_rule(owned_state(s), renewals_name_operators)) take_operators(&rest, w);
+        for (const struct consent_name *n = rest.names; n < rest.names + rest.cnt; n++)
+            if (!n->is_operator && client_consent_operator_of(s->client, n->id)) accept_node(w, n->id);
+        for (const uint8_t *node; (rest.cnt || rest.recommended) && w->node_cnt < NODES_MAX &&
+                                  (node = next_fit_node(s, &rest, w));)
+            accept_node(w, node);
+    }
+    assert(w->node_cnt);
+    qsort(w->nodes, w->node_cnt, sizeof *w->nodes, compare_keys);
+    if (!w->operator_cnt && !w->recommended) w->cnt = MIN(w->cnt, w->node_cnt);
+}
+
+/* ---- contracts ---- */
 
 /* A contract keeps the renewal that it has.  One in its last hour may have been left, and is not taken up. */
 static void assign(const struct owned *s, struct wish *w)
@@ -114,12 +171,21 @@ static bool has_terms(const struct owned *s, const struct dsdn_row_renewal *r, c
 {
     bool same = r->price == w->price && r->memory_mb == s->version.memory_mb && r->nodes_cnt == w->node_cnt &&
                 r->limit == owned_renewal_limit(w->price) && r->hours <= s->version.hours;
+    same = same && r->recommended == w->recommended && r->operators_len == 32 * w->operator_cnt &&
+           memcmp(r->operators, w->operators, r->operators_len) == 0;
     for (uint32_t i = 0; same && i < w->node_cnt; i++) {
         uint32_t row = dsdn_node_find(owned_state(s), w->nodes[i]), at = 0;
         while (at < r->nodes_cnt && r->nodes[at] != row) at++;
         same = at < r->nodes_cnt;
     }
     return same;
+}
+
+static void name_successors(const struct wish *w, struct dsdn_ev_renewal_set *e)
+{
+    e->nodes = (struct dsdn_list){(const uint8_t *)w->nodes, w->node_cnt, 32 * w->node_cnt};
+    e->operators = (struct dsdn_list){(const uint8_t *)w->operators, w->operator_cnt, 32 * w->operator_cnt};
+    e->recommended = w->recommended;
 }
 
 /* Only offers of at least a renewal's hours suit it, so a vacant one asks for few. */
@@ -139,7 +205,7 @@ static void plan_place(const struct owned *s, const struct wish *w, uint32_t pla
     e->slots = e->apart = 1;
     e->hours = (uint16_t)MAX(MIN(hours, s->version.hours), SLOT_HOURS_MIN);
     e->memory_mb = (uint32_t)s->version.memory_mb;
-    e->nodes = (struct dsdn_list){(const uint8_t *)w->nodes, w->node_cnt, 32 * w->node_cnt};
+    name_successors(w, e);
     if (k && !stays) e->contract = memcpy(c->contracts[place], k->contract, 32);
 }
 
@@ -150,7 +216,7 @@ static void plan_changes(const struct owned *s, struct wish *w, struct changes *
     owned_order(s, w->order);
     if (s->listed.place_cnt && !dsdn_zero32(s->listed.order)) {
         w->cnt = MAX(s->listed.place_cnt, MIN(intent_compile(s->deployment.intent).nodes, SERVICE_NODES_MAX));
-        list_nodes(s, w);
+        list_successors(s, &s->listed, w);
         assign(s, w);
         if (!w->price || !s->version.manifest_len) return; /* nothing is known to base new terms on */
     }
@@ -180,8 +246,10 @@ static void repeat_terms(const struct dsdn_state *state, const struct dsdn_row_r
 {
     assert(r->nodes_cnt <= NODES_MAX);
     for (uint32_t i = 0; i < r->nodes_cnt; i++) memcpy(nodes[i], dsdn_node_at(state, r->nodes[i])->id, 32);
-    qsort(nodes, r->nodes_cnt, sizeof *nodes, compare_nodes);
+    qsort(nodes, r->nodes_cnt, sizeof *nodes, compare_keys);
     e->nodes = (struct dsdn_list){(const uint8_t *)nodes, r->nodes_cnt, 32u * r->nodes_cnt};
+    e->operators = (struct dsdn_list){r->operators, r->operators_len / 32u, r->operators_len};
+    e->recommended = r->recommended;
     e->limit.units = r->limit;
     e->price.units = r->price;
     e->programs = r->programs;
@@ -221,6 +289,67 @@ int owned_set_renewals(struct owned *s, struct dsdn_error *error)
     }
 }
 
+/* ---- before a rollout ---- */
+
+static bool is_outsider(const struct owned *s, const struct consent *c, const uint8_t node[32])
+{
+    return !client_consent_allows(s->client, c, node) && !owned_lists(&s->deployment.service, node);
+}
+
+static bool takes_outsiders(const struct owned *s, const struct consent *c, const struct dsdn_row_renewal *r)
+{
+    bool takes = dsdn_renewal_takes_any_node(r) || (r->recommended && !c->recommended);
+    for (uint32_t at = 0; at < r->operators_len; at += 32)
+        takes |= !client_consent_has_name(c, r->operators + at, true);
+    for (uint32_t i = 0; i < r->nodes_cnt; i++)
+        takes |= is_outsider(s, c, dsdn_node_at(owned_state(s), r->nodes[i])->id);
+    return takes;
+}
+
+/* A renewal whose contract is later than the new ones keeps its node in place (places.h), so that one ends.
+ * So does a vacant one, which would search at once.  The end of the rollout sets both anew. */
+static void plan_limits(const struct owned *s, const struct wish *w, uint8_t nodes[NODES_MAX][32],
+                        struct changes *c)
+{
+    const struct consent consent = client_consent_read(s->version.on);
+    struct service_listing followed = s->deployment.service;
+    service_listing_follow(owned_state(s), &followed);
+    for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) {
+        const struct dsdn_row_renewal *r = service_renewal(owned_state(s), w->order, place);
+        const struct dsdn_row_contract *k = r ? dsdn_contract_running(owned_state(s), r->contract) : NULL;
+        const bool intrudes = k && owned_lists(&followed, k->node) && is_outsider(s, &consent, k->node);
+        if (!r || (!intrudes && !takes_outsiders(s, &consent, r))) continue;
+        struct dsdn_ev_renewal_set *e = add_change(s, c, place);
+        if (!k || intrudes) continue;
+        repeat_terms(owned_state(s), r, nodes, e);
+        name_successors(w, e);
+    }
+}
+
+static int limit_renewals(struct owned *s, struct dsdn_error *error)
+{
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        uint8_t replaced_nodes[NODES_MAX][32];
+        struct wish wish = {.cnt = s->deployment.service.place_cnt};
+        struct changes changes = {.cnt = 0};
+        owned_order(s, wish.order);
+        list_successors(s, &s->deployment.service, &wish);
+        plan_limits(s, &wish, replaced_nodes, &changes);
+        if (!changes.cnt) return DSDN_OK;
+        const int rc = agent_do_all(s->client, changes.events, changes.cnt, error);
+        if (rc && (!agent_decided(s->client) || attempt == ATTEMPTS - 1)) return rc;
+    }
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log keeps giving %s to operators that were never chosen",
+                     s->name);
+}
+
+int owned_limit_renewals(struct owned *s, struct dsdn_error *error)
+{
+    if (client_consent_read(s->version.on).any) return DSDN_OK;
+    const int rc = agent_begin_light(s->client, AGENT_WRITES, error);
+    return rc ? rc : agent_end_light(s->client, limit_renewals(s, error), error);
+}
+
 /* ---- reports ---- */
 
 struct owned_renewals owned_renewals(const struct owned *s)
@@ -236,6 +365,7 @@ struct owned_renewals owned_renewals(const struct owned *s)
         if (oversleeps(s, r)) sum.wakes_ms = dsdn_clock_wall(owned_state(s), r->review_ms);
         sum.limit = dsdn_capped_add(sum.limit, r->limit);
         sum.price = MAX(sum.price, r->price);
+        sum.takes_any_node |= dsdn_renewal_takes_any_node(r);
         sum.is_outbid |= !dsdn_zero32(r->contract) && r->asked > r->price;
     }
     return sum;

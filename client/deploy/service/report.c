@@ -47,6 +47,12 @@ static void add_contracts(const struct owned *s, struct services_report *r)
     }
 }
 
+void owned_warn_of_moves(const struct owned *s, const struct service_status *active)
+{
+    if (*active->unsafe && s->deployment.service.place_cnt > 1)
+        agent_warn(s->client, TR(s->client, "warning: a move of %s can lose synced writes, because %s"), s->name, active->unsafe);
+}
+
 void owned_warn_of_data(const struct owned *s, const struct service_status *active)
 {
     const struct dsdn *a = s->client;
@@ -72,6 +78,10 @@ static int describe_node(struct contact *c, const struct contact_answer *answer,
 {
     enum slot_calls calls = SLOT_CALLS_UNCHECKED;
     *node = (struct services_node){.answers = contact_reached(answer), .status = answer->status};
+    const struct consent consent = owned_consent(c->service);
+    const uint8_t *key = client_consent_operator_of(c->service->client, answer->node);
+    if (key) memcpy(node->operator, key, 32);
+    node->is_chosen = client_consent_allows(c->service->client, &consent, answer->node);
     int rc = node->answers ? contact_check_node(c, answer->node, &calls, error) : DSDN_OK;
     if (*c->service->version.outbound)
         node->outbound = calls == SLOT_CALLS_ALLOWED ? "allowed" : calls == SLOT_CALLS_REFUSED ? "refused" : "not checked";
@@ -90,6 +100,9 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     for (uint32_t i = 0; i < s->listed.place_cnt; i++)
         if ((rc = describe_node(c, &answers[i], &r->nodes[i], error))) return rc;
     if (r->active >= 0) owned_warn_of_data(s, &answers[r->active].status);
+    if (r->active >= 0) owned_warn_of_moves(s, &answers[r->active].status);
+    const struct contact_answer *outdated = contact_find_outdated(answers, s->listed.place_cnt);
+    r->outdated = outdated ? (int)(outdated - answers) : -1;
     add_contracts(s, r);
     r->state = state_of(r);
     r->data_balance = owned_data_balance(s);
@@ -102,6 +115,7 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
                    s->name, s->name);
     else if (!r->is_being_changed)
         owned_warn_of_key(s);
+    if (!r->is_being_changed) owned_warn_of_operators(s);
     if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
     owned_write_link(s, r->data_link);
     if (owned_has_bucket(s, SERVICE_RESCUE_BUCKET)) write_link_of(s, SERVICE_RESCUE_BUCKET, r->rescued_link);
@@ -168,8 +182,9 @@ static int prepare_download(struct contact *c, struct dsdn_error *error)
     int rc = save(c, &why);
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
     if (rc)
-        agent_warn(s->client, TR(s->client, "warning: you get /data as it was last saved: %s"), why.message);
-    return rc ? DSDN_OK : await_rows(c, error);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "this is /data as it was last saved, without later changes: %s",
+                         why.message);
+    return await_rows(c, error);
 }
 
 int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],

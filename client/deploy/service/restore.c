@@ -10,6 +10,7 @@
 #include "client/deploy/service/states.h"
 
 #include "client/deploy/layout.h"
+#include "sinks/service/hold.h"
 #include "sinks/service/snapshots.h"
 
 #include <assert.h>
@@ -153,6 +154,7 @@ static int replace_files(struct owned_data *d, struct restoring *r, struct servi
         dsdn_zero32(r->moment.root) ? store_source(r, change, error) : list_differences(r, change, error);
     if (r->code && r->wrote) change->kept[SERVICE_KEPT_RUNNING] = r->wrote->sealed;
     change->lease.saved_ms = clock_time();
+    change->lease.synced = hold_after_release(change->lease.synced, true);
     randombytes_buf(&change->lease.save_id, sizeof change->lease.save_id);
     if (!rc && !r->is_lost) {
         service_snapshot_name(SERVICE_SNAPSHOT_RESTORE, change->lease.saved_ms, r->undo);
@@ -399,6 +401,7 @@ int services_restore(struct dsdn *client, const struct deploy_options *options,
     int rc = owned_open_current(&s, client, options, error);
     if (!rc) rc = find_source(&s, &r, wish->when, error);
     if (!rc) rc = choose_code(&s, &r, wish, &earlier, error);
+    if (!rc) rc = owned_check_places(&s, r.folder ? OWNED_NEW_CONTENT : OWNED_NOTHING_NEW, error);
     if (!rc) rc = restore(&s, &r, error);
     memcpy(wish->undo, r.undo, sizeof r.undo);
     wish->code_ms = r.code ? r.code->time_ms : 0;

@@ -166,6 +166,7 @@ int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argu
     const uint32_t place_cnt = s->deployment.service.place_cnt;
     if (!s->listed.place_cnt) return step(s, argument, error);
     int rc = owned_await_takeover(s, error);
+    if (!rc) rc = owned_check_places(s, OWNED_NOTHING_NEW, error);
     if (rc || (rc = owned_check_stop(s, error))) return rc;
     owned_remember_generation(s, 0);
     agent_info(a, TR(a, "stopping %s..."), s->name);
@@ -201,6 +202,7 @@ static int start(struct owned *s, struct slot_plan *plan, enum owned_change chan
     for (int attempt = 1;; attempt++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         int rc = owned_buy(s, plan, &why);
+        if (!rc) rc = owned_limit_renewals(s, &why);
         /* New contracts with the same nodes are kept even if the program is failing. */
         if (!rc)
             rc = announce(s, change == OWNED_PLACES && keeps_nodes(s) ? NULL : contact_await_server, &why);
@@ -253,8 +255,8 @@ static int settle_conflicts(struct owned *s, struct slot_plan *plan, struct dsdn
 static int commit(struct owned *s, void *argument, struct dsdn_error *error)
 {
     const enum owned_change *change = argument;
-    bool is_new =
-        *change == OWNED_VERSION || memcmp(&s->listed, &s->deployment.service, sizeof s->listed) != 0;
+    bool is_new = *change == OWNED_VERSION || s->has_new_choice ||
+                  memcmp(&s->listed, &s->deployment.service, sizeof s->listed) != 0;
     int rc = *change == OWNED_SECRETS ? owned_write_secrets(s, error) : DSDN_OK;
     return rc || !is_new ? rc : owned_commit(s, error);
 }

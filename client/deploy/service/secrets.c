@@ -131,6 +131,7 @@ int services_change_secrets(struct dsdn *client, const struct deploy_options *op
     bool restarts = s.listed.place_cnt && !options->force;
     if (!rc) rc = restarts ? owned_prepare(&s, error) : owned_read_secrets(&s, error);
     for (size_t i = 0; i < changes->cnt && !rc; i++) rc = apply(&s, changes->items[i], &old, error);
+    if (!rc && !restarts) rc = owned_check_places(&s, OWNED_NEW_CONTENT, error);
     const bool is_valid = !rc;
     if (!rc) rc = restarts ? owned_restart(&s, OWNED_SECRETS, error) : owned_write_secrets(&s, error);
     if (!rc) owned_name_holders(&s, (struct dsdn_view){old.bytes, old.len});

@@ -4,6 +4,7 @@
 #ifndef DSDN_CLIENT_DEPLOY_SERVICE_SERVICE_H
 #define DSDN_CLIENT_DEPLOY_SERVICE_SERVICE_H
 
+#include "client/outgoing/dotenv.h"
 #include "client/deploy/deploy.h"
 #include "client/images/image.h"
 #include "sinks/service/request.h"
@@ -24,11 +25,14 @@ struct services_report {
     struct services_node {
         bool answers;
         struct service_status status;
+        uint8_t operator[32];
+        bool is_chosen;   /* its operator is, by the owner or by the network's recommendation */
         uint64_t ends_ms; /* of its contract; 0: that is over */
         const char *outbound; /* "allowed", "refused" or "not checked"; NULL: the service calls no hosts */
     } nodes[SERVICE_NODES_MAX];
     bool is_being_changed;   /* by another command of this home */
     bool is_down;            /* it should run, but no node that answers has it */
+    int outdated;            /* the node that `service take-over` would start it on; -1: it needs none */
     int active;              /* an index of those, or -1 */
     uint64_t ends_ms, price; /* of all contracts, in base units for an hour */
     uint32_t memory_mb;
@@ -42,7 +46,7 @@ struct services_report {
 /* NOT_FOUND: it has neither a deployment nor contracts nor data. */
 int services_report(struct dsdn *client, const struct deploy_options *options, struct services_report *report,
                     struct dsdn_error *error);
-/* services_save has a running service save /data, and only warns if it cannot.  NOT_FOUND: there is none. */
+/* services_save has a running service save /data.  NOT_FOUND: none.  INCOMPLETE: `link`, if set, has the last save. */
 int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],
                   struct dsdn_error *error);
 
@@ -106,6 +110,19 @@ bool services_exists(struct dsdn *client, const struct deploy_options *options);
 /* start.c: restarts the program and its workers in their guest, and waits until they are healthy. */
 int services_restart(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error);
 
+/* ---- take_over.c ---- */
+
+/* `ask` fails unless the owner gives up the writes after that time of day, or with 0 all of them. */
+struct services_consent {
+    int (*ask)(void *self, uint64_t kept_ms, struct dsdn_error *error);
+    void *self;
+};
+
+/* services_take_over starts a service whose newest writes are only on a node that does not answer.  It rents
+ * nodes if none has the service.  USAGE: the service runs. */
+int services_take_over(struct dsdn *client, const struct deploy_options *options,
+                       const struct services_consent *consent, struct dsdn_error *error);
+
 /* ---- secrets.c ---- */
 
 /* Each change is NAME=VALUE, or NAME to delete one.  If a running service does not come up with the new
@@ -114,11 +131,6 @@ int services_change_secrets(struct dsdn *client, const struct deploy_options *op
                             const struct word_list *changes, struct dsdn_error *error);
 int services_list_secrets(struct dsdn *client, const struct deploy_options *options, struct word_list *names,
                           struct dsdn_error *error);
-
-/* dotenv.c: adds NAME=VALUE for each variable of a .env file.  MALFORMED names the line, not its text.
- * `doubtful` gets the names of those whose value has a $NAME, which is not replaced. */
-int dotenv_parse(const char *text, struct word_list *variables, struct word_list *doubtful,
-                 struct dsdn_error *error);
 
 /* ---- logs.c, exec.c ---- */
 

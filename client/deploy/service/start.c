@@ -33,13 +33,12 @@ static bool has_volumes(struct dsdn_view manifest)
            strcmp(m.entrypoint[0], DSDN_GUEST_VOLUMES_GUARD) == 0;
 }
 
-/* It has no key. */
+/* It has no key and no secrets. */
 static struct service_body body_of(const struct owned *s)
 {
     const struct service_version *v = &s->version;
     const struct deployment *d = &s->deployment;
     struct service_body body = {.manifest = {v->manifest, v->manifest_len},
-                                .secrets = {s->secrets.bytes, s->secrets.len},
                                 .memory_mb = (uint32_t)v->memory_mb,
                                 .processors = (uint8_t)v->processors,
                                 .outbound = v->outbound,
@@ -67,6 +66,8 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
 {
     const struct deployment *d = &s->deployment;
     struct service_body body = body_of(s);
+    int rc = owned_secrets_for_places(s, &body.secrets, error);
+    if (rc) return rc;
     s->generation = MAX(s->generation + 1, agent_now(s->client));
     s->has_come_up = s->lacked_memory = false;
     *s->conflicts = 0;
@@ -74,8 +75,8 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
     memcpy(header.name, s->label, sizeof header.name);
     memcpy(header.places, d->service.places, sizeof header.places);
     memcpy(body.data_seed, s->data_key.secret, sizeof body.data_seed);
-    int rc = service_description_seal(&header, header.place_cnt ? &body : NULL,
-                                      s->client->follower.genesis.hash, &s->client->key, sealed, len, error);
+    rc = service_description_seal(&header, header.place_cnt ? &body : NULL,
+                                  s->client->follower.genesis.hash, &s->client->key, sealed, len, error);
     sodium_memzero(&body, sizeof body);
     return rc;
 }
@@ -269,12 +270,12 @@ static int judge(struct starting *w, uint32_t i, struct dsdn_error *error)
     return status->running == w->generation ? try_server(w, answer, error) : watch_crashes(w, answer, error);
 }
 
-/* The node that neither serves nor stands by, or NULL. */
+/* The node that neither serves nor could take over, or NULL. */
 static const struct contact_answer *find_unready(const struct starting *w)
 {
     for (uint32_t i = 0; i < w->cnt; i++)
         if (w->answers[i].status.probe.role != SERVICE_SERVING &&
-            w->answers[i].status.probe.role != SERVICE_STANDBY)
+            (w->answers[i].status.probe.role != SERVICE_STANDBY || w->answers[i].status.is_outdated))
             return &w->answers[i];
     return NULL;
 }
@@ -306,6 +307,7 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
         if ((rc = follow_places(&w, error))) break;
         rc = contact_ask(c, SERVICE_STATUS, NO_BODY, w.answers, w.cnt, error);
         for (uint32_t i = 0; i < w.cnt && !rc; i++) rc = judge(&w, i, error);
+        if (!rc) rc = contact_settle_outdated(c, w.answers, w.cnt, error);
         unready = find_unready(&w);
         if (rc || (w.answered_ms && (!unready || clock_ticks() - w.answered_ms > STANDBY_MS))) break;
         if (unready) tell_waiting(&w, unready);
@@ -320,6 +322,8 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
         if (*w.answers[i].status.unhealthy)
             agent_warn(s->client, TR(s->client, "warning: %s is not healthy: %s; `dsdn logs %s` shows why"),
                        s->name, w.answers[i].status.unhealthy, s->name);
+    for (uint32_t i = 0; i < w.cnt && !rc; i++)
+        if (service_is_active(w.answers[i].status.probe.role)) owned_warn_of_moves(s, &w.answers[i].status);
     if (!rc && unready)
         agent_warn(s->client, TR(s->client, "warning: node %s cannot take over yet: %s"),
                    OWNED_NODE(unready->node), unready->status.waiting);

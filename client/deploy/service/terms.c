@@ -51,7 +51,6 @@ int owned_fit_max_cost(struct owned *s, uint64_t price, struct dsdn_error *error
 
 int owned_check_tier(const struct owned *s, struct dsdn_error *error)
 {
-    const struct dsdn *a = s->client;
     const struct deployment *d = &s->deployment;
     const struct tier_terms *terms = &tier_terms[d->tier];
     int rc = d->tier ? tier_check_network(owned_state(s), d->tier, MAX(d->spec.copies, tier_copies(d->tier)),
@@ -61,11 +60,15 @@ int owned_check_tier(const struct owned *s, struct dsdn_error *error)
     if (terms->rpo_ms && 1000 * s->version.save_s > terms->rpo_ms / 2)
         return dsdn_fail(error, DSDN_E_USAGE, "`tier: %s` allows `save_seconds` of at most %u", terms->name,
                          (unsigned)(terms->rpo_ms / 2000));
-    if (!terms->rpo_ms)
-        agent_warn(
-            a,
-            TR(a,
-               "warning: /data gets the copies of tier %s, but not its RPO: the program's writes wait neither for the standby nor for the log"),
-            terms->name);
     return DSDN_OK;
+}
+
+void owned_tell_one_disk(const struct owned *s)
+{
+    if (s->deployment.service.place_cnt != 1) return;
+    agent_info(
+        s->client,
+        TR(s->client,
+           "%s has no standby, so only one disk has its newest writes until the next save, every %llu seconds"),
+        s->name, (unsigned long long)s->version.save_s);
 }

@@ -45,6 +45,15 @@ static int await_verdict(struct owned_data *d, struct dsdn_error *error)
     return rc;
 }
 
+static int read_holder(struct owned_data *d, struct dsdn_error *error)
+{
+    struct service_lease_state state = {.asked = false};
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, d->space, error, service_lease_read(d->bucket, &state, error));
+    if (!rc) memcpy(d->service->lease_holder, state.published.holder, 32);
+    return rc;
+}
+
 /* A bucket that cannot be read must not keep a command from stopping or repairing the service. */
 static int read_running(struct owned *s, struct service_description **running, struct dsdn_error *error)
 {
@@ -55,6 +64,7 @@ static int read_running(struct owned *s, struct service_description **running, s
     int rc = owned_data_open(&d, s, false, &why);
     if (!rc && d.bucket) rc = await_verdict(&d, &why);
     if (!rc && d.bucket) rc = read_kept(&d, SERVICE_KEPT_RUNNING, running, &why);
+    if (!rc && d.bucket) rc = read_holder(&d, &why);
     s->client->timeout_ms = timeout_ms;
     if (owned_data_close(&d, rc) == DSDN_E_INTERRUPTED) return client_fail(error, &why);
     if (rc)
@@ -63,7 +73,7 @@ static int read_running(struct owned *s, struct service_description **running, s
     return DSDN_OK;
 }
 
-/* The limits of prices, and the accepted nodes, stay as they were recorded. */
+/* The limits of prices, and the chosen operators, stay as they were recorded. */
 static void take_version(struct service_version *v, const struct service_body *b)
 {
     service_version_take_code(v, b);

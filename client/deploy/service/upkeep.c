@@ -35,6 +35,7 @@ struct condition {
     uint64_t now_ms;
     uint8_t active[32];  /* zero: no node is */
     uint64_t generation; /* that runs there */
+    struct dsdn_error outdated; /* code 0: the service does not wait for its owner */
 };
 
 static void judge(const struct owned *s, const struct service_status *active, struct condition *c)
@@ -68,12 +69,14 @@ static int examine(struct owned *s, struct condition *condition, struct dsdn_err
     if (!rc) rc = contact_survey(&contact, answers, &active, error);
     if (!rc) judge(s, active < 0 ? NULL : &answers[active].status, condition);
     if (!rc && active >= 0) memcpy(condition->active, answers[active].node, 32);
+    const struct contact_answer *outdated = rc ? NULL : contact_find_outdated(answers, s->listed.place_cnt);
+    if (outdated) (void)owned_fail_outdated(s, &outdated->status, &condition->outdated);
     return contact_close(&contact, rc);
 }
 
 static bool changes_nothing(const struct owned *s, const struct slot_plan *plan)
 {
-    bool same = !plan->cost && plan->cnt == s->listed.place_cnt;
+    bool same = !plan->cost && !s->has_new_choice && plan->cnt == s->listed.place_cnt;
     for (uint32_t i = 0; i < plan->cnt; i++) same = same && plan->choices[i].candidate.listed;
     return same;
 }
@@ -105,6 +108,7 @@ static int avoid_loss(struct owned *s, const struct condition *c, struct slot_pl
     const bool has_new_secrets = s->running && bucket_key_compare(stored, used) != 0;
     int rc = has_new_secrets || leaves_active_node(plan, c) ? owned_check_stop(s, refusal) : DSDN_OK;
     if (!s->was_refused) return rc ? client_fail(error, refusal) : DSDN_OK;
+    if (s->options.privacy) return client_fail(error, refusal); /* --on may rule the active node out */
     if (has_new_secrets) {
         const bool is_current = s->running->header.generation == c->generation;
         if (!is_current || used.len > s->secrets.cap) return client_fail(error, refusal);
@@ -197,9 +201,12 @@ static int renew(struct dsdn *client, const struct deploy_options *options, bool
     int rc = owned_open_current(&s, client, options, error);
     s.unattended = unattended;
     s.seeks_calls = !unattended;
+    s.only_renews = !options->privacy;
+    if (!rc && options->privacy) rc = owned_check_running(&s, error);
     if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
     if (c.serves) owned_warn_of_room(&s);
+    if (!rc && c.outdated.code) rc = client_fail(error, &c.outdated); /* the silent node has to keep its place */
     if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, &refusal, error) : renew_idle(&s, &c, error);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt && !c.serves) keep_data(&s);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt) keep_searching(&s);

@@ -20,7 +20,7 @@ struct service_version {
     uint64_t default_saves; /* 1: the project does not set save_s, so the nodes may save less often */
     uint64_t is_sized;      /* 1: a deployment has chosen memory_mb, and the next one begins with it */
     char outbound[VERSION_TEXT_CAP], health[VERSION_TEXT_CAP]; /* "": none */
-    char on[VERSION_TEXT_CAP];                                 /* nodes, separated by commas; "": any */
+    char on[VERSION_TEXT_CAP];                                 /* who may run it, for client_consent_read */
     uint64_t has_no_port;
     char release[VERSION_TEXT_CAP], workers[VERSION_TEXT_CAP], schedule[VERSION_TEXT_CAP]; /* as in a body */
 };

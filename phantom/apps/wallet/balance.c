@@ -131,7 +131,7 @@ int wallet_balance(struct wallet *w, const struct cli_arguments *arguments, stru
     int rc = wallet_sync(w, error);
     if (!rc) wallet_warn_of_record(w);
     wallet_release(w);
-    if (!rc) wallet_warn_of_unseen_shards(w);
+    const bool is_partial = !rc && (wallet_warn_of_unseen_shards(w) || w->unscanned);
     if (!rc) rc = wallet_await(w, has_at_least, &w->o->at_least, "the spendable balance did not reach --at-least", error);
     if (!rc) rc = wallet_seats(w, &seats, &seat_cnt, error);
     if (!rc) {
@@ -144,5 +144,6 @@ int wallet_balance(struct wallet *w, const struct cli_arguments *arguments, stru
         rc = keyring_print(&w->o->keyring, &text, error);
     }
     free(seats);
-    return rc;
+    if (rc || !is_partial || w->o->at_least) return rc; /* more coins cannot make that false */
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "this balance may lack coins; use a node without --light");
 }

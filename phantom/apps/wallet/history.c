@@ -31,6 +31,7 @@ struct entry {
 };
 
 struct history {
+    bool is_partial; /* the node lacks a shard, or the beginning of one */
     struct wallet *w;
     struct entry *entries;
     size_t cnt, cap;
@@ -169,6 +170,7 @@ static int collect(struct history *h, struct dsdn_error *error)
     int rc = 0;
     for (uint32_t shard = 0; !rc && shard < PHANTOM_SHARDS_MAX; shard++) {
         uint64_t since = w->shards[shard].first;
+        h->is_partial |= since > 0;
         if (since)
             fprintf(stderr,
                     "Warning: the history omits the early log of shard %u, which this node lacks. Use a node "
@@ -292,7 +294,7 @@ int wallet_history(struct wallet *w, const struct cli_arguments *arguments, stru
     int rc = wallet_sync(w, error);
     if (!rc) wallet_warn_of_record(w);
     wallet_release(w);
-    if (!rc) wallet_warn_of_unseen_shards(w);
+    history.is_partial = !rc && wallet_warn_of_unseen_shards(w);
     if (!rc) rc = collect(&history, error);
     if (!rc) {
         merge(&history);
@@ -301,5 +303,6 @@ int wallet_history(struct wallet *w, const struct cli_arguments *arguments, stru
         rc = keyring_print(&w->o->keyring, &text, error);
     }
     free(history.entries);
-    return rc;
+    if (rc || !history.is_partial) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "this history may lack payments; use a node without --light");
 }

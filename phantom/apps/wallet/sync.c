@@ -59,7 +59,7 @@ static int read_profile(struct wallet *w, struct dsdn_error *error)
     return f.rc;
 }
 
-void wallet_warn_of_unseen_shards(struct wallet *w)
+bool wallet_warn_of_unseen_shards(struct wallet *w)
 {
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     struct phantom_fields f = wallet_fetch(w, "/shards/0/tables/ledger", &ignored);
@@ -71,6 +71,7 @@ void wallet_warn_of_unseen_shards(struct wallet *w)
         fprintf(stderr,
                 "Warning: this node does not follow %u of the %u shards, so any coins there are omitted.\n",
                 unseen, open);
+    return unseen > 0;
 }
 
 static int scan_event(void *book, const struct wallet_event *event, struct dsdn_error *error)

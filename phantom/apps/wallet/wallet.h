@@ -104,7 +104,8 @@ struct phantom_fields wallet_fetch(struct wallet *w, const char *path, struct ds
 
 /* wallet_sync scans new transactions, fetches the wallet's coins and saves the book. */
 int wallet_sync(struct wallet *w, struct dsdn_error *error);
-void wallet_warn_of_unseen_shards(struct wallet *w);
+/* wallet_warn_of_unseen_shards returns true if there are any. */
+bool wallet_warn_of_unseen_shards(struct wallet *w);
 
 /* wallet_owner is NULL unless an output with this lock counts as the wallet's coin. */
 const struct phantom_book_entry *wallet_owner(const struct wallet *w, uint8_t kind, const uint8_t lock[32]);

@@ -13,7 +13,8 @@ export interface Progress {
   events: number;
 }
 
-/** An unknown option, an empty one or one of the wrong type rejects the promise with the code USAGE. `undefined` leaves an option out. */
+/** An unknown option, an empty one or one of the wrong type rejects the promise with the code USAGE. `undefined` leaves an option out,
+ *  but is refused for what the log is compared with: `genesis`, `genesisFile`, `expectRoot`, `trustedHeader` and `require`. */
 export interface Options {
   /** Stops the work, and rejects the promise with the signal's reason. In Node, the check of a proof or a file runs to its end. */
   signal?: AbortSignal;

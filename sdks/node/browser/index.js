@@ -1,7 +1,7 @@
 // The DSDN verifier for browsers and Node.  index.d.ts describes the interface, and verifier/host.h the WebAssembly module.
 // A browser needs only this file and the module.  In Node, node.js adds a thread, the disk and the network.
 
-/** @import {Input, LogResult, Options, Progress, VerifyOptions} from './index.js' */
+/** @import {Input, Options, Progress, VerifyOptions} from './index.js' */
 /** @import {Enough, HostFile, HostRequest, Job, News, Outcome, Platform} from './host.js' */
 
 const DOWNLOAD_MAX = 2 ** 31, GENESIS_MAX = 2 ** 22, PROOF_MAX = 2 ** 16, READING_KEY_MAX = 2 ** 16, PRECONFIRMATIONS_MAX = 2 ** 27;
@@ -505,11 +505,12 @@ function checkOptions(method, kinds, options) {
     if (options[name] !== undefined && !fits(options[name])) throw new VerifierError('USAGE', `the option ${name} of ${method} must be ${expected}`);
 }
 
-/** `undefined` is the usual way to leave an option out, but an unset environment variable gives it too. @param {LogResult} log @param {any} options */
-function warnOfUndefinedPins(log, options) {
-  for (const name of Object.keys(PINS))
-    if (name in options && options[name] === undefined) log.warnings?.push(`the option ${name} is undefined, so it was not checked`);
-  return log;
+/** `undefined` is the usual way to leave an option out, but an unset environment variable gives it too, and so does a call to a ledger that
+ *  waited for Celestia.  The log would then pass without that comparison. @param {string} method @param {any} options */
+function checkPins(method, options) {
+  for (const name of [...Object.keys(PINS), 'preconfirmation'])
+    if (name in options && options[name] === undefined)
+      throw new VerifierError('USAGE', `the option ${name} of ${method} is undefined; leave it out if there is none`);
 }
 
 /* ---- the interface ---- */
@@ -561,14 +562,14 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
   const verifier = {
     async verifyLog(source, options = {}) {
       checkOptions('verifyLog', VERIFY_OPTIONS, options);
-      if ('preconfirmation' in options && options.preconfirmation === undefined) // as from a call that waited for Celestia
-        throw new VerifierError('USAGE', 'the option preconfirmation of verifyLog is undefined; leave it out if there is none');
-      return warnOfUndefinedPins(await resultOf(await auditJob('log', source, options), options), options);
+      checkPins('verifyLog', options);
+      return resultOf(await auditJob('log', source, options), options);
     },
     async reportLog(source, options = {}) {
       checkOptions('reportLog', LOG_OPTIONS, options);
+      checkPins('reportLog', options);
       const report = await resultOf(await auditJob('report', source, options), options); // only a result if nothing was checked
-      return report.run ? {...report, run: warnOfUndefinedPins(report.run, options)} : {run: report};
+      return report.run ? report : {run: report};
     },
     async checkProof(proof, root, options = {}) {
       checkOptions('checkProof', COMMON_OPTIONS, options);

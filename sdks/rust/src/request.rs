@@ -118,25 +118,25 @@ operations! {
     Connect { home: impl AsRef<Path> + Serialize, join: &str, network: &str, key_file: impl AsRef<Path> + Serialize, space: u32, timeout: u32, gas_price: u64, read_budget: u64, full: bool, gateway: &str }
     Balance { owner: &str }
     Events { soft: bool }
-    Upload { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str, lock: &str, tier: &str }
+    Upload { public: bool, allow_secrets: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str, lock: &str, tier: &str }
     Lock { max_fee: u64, dry_run: bool }
     Download { owner: &str, offset: u64, length: u64, replace: bool }
     Delete { all: bool }
-    Put { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, flush: bool, force: bool }
+    Put { public: bool, allow_secrets: bool, cipher: &str, copies: u32, days: u32, r#type: &str, flush: bool, force: bool }
     Get { offset: u64, length: u64, replace: bool, version_id: &str }
     List { bucket: &str, prefix: &str, recursive: bool }
     Remove { recursive: bool, flush: bool, version_id: &str, bypass_governance: bool }
     Versions { prefix: &str, deleted: bool }
     Undelete { version_id: &str, dry_run: bool }
     Restore { prefix: &str, delete: bool, dry_run: bool }
-    Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], exclude_from: &str, no_ignore: bool, force: bool }
+    Sync { public: bool, allow_secrets: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], exclude_from: &str, no_ignore: bool, force: bool }
     Run {
         input_path: impl AsRef<Path> + Serialize, args: &[&str], env: &BTreeMap<&str, &str>, dirs: &[&Path], nodes: u32, steps: u64, seconds: u32,
         processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64, priority: &str,
-        mode: &str, requirements: impl AsRef<Path> + Serialize, base: &str, image_publisher: &str
+        mode: &str, requirements: impl AsRef<Path> + Serialize, base: &str, image_publisher: &str, allow_secrets: bool
     }
     Wait { check: bool }
-    Deploy { name: &str, public: bool, days: u32, force: bool }
+    Deploy { name: &str, public: bool, days: u32, force: bool, on: &[&str] }
 }
 
 impl<T> Request<'_, op::Connect, T> {

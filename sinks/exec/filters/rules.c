@@ -215,6 +215,8 @@ static void write_connects(void)
 {
     filter = new_filter(SCMP_ACT_ALLOW);
     always(SCMP_ACT_NOTIFY, SCMP_SYS(connect));
+    always(SCMP_ACT_NOTIFY, SCMP_SYS(sync));
+    always(SCMP_ACT_NOTIFY, SCMP_SYS(syncfs));
     write_filter("connects");
 }
 

@@ -90,14 +90,13 @@ def erased_disk():
     gateway = Gateway(network, '--commit-every', 1)
     gateway.put('data')
     for attempt in range(4):
-        keys, logged = [], 0
+        keys, acknowledged = [], 0
         killer = threading.Timer(random.Random(SEED + attempt).uniform(0.1, 2.5), gateway.process.kill)
         try:
             for n in itertools.count():
                 keys.append(f'{attempt}/{n:06}')
-                response = gateway.put(f'data/{keys[-1]}', content(keys[-1], 2000), headers={'if-none-match': '*'} if n == 20 else {})
-                if response.headers['x-dsdn-durability'] == 'log':
-                    logged = n + 1
+                gateway.put(f'data/{keys[-1]}', content(keys[-1], 2000), headers={'if-none-match': '*'} if n == 20 else {})
+                acknowledged = n + 1
                 if n == 20:
                     killer.start()
                 time.sleep(0.005)
@@ -107,7 +106,7 @@ def erased_disk():
         gateway.put(f'data/after-{attempt}', headers={'if-none-match': '*'})  # a commit that was under way has arrived or lost by then
         found = gateway.list('data', f'{attempt}/')
         check(found == keys[:len(found)], f'the bucket is not a prefix of the writes (seed {SEED})')
-        check(len(found) >= logged > 20, f'{len(found)} writes are left, and {logged} were acknowledged at level log')
+        check(len(found) >= acknowledged > 20, f'{len(found)} writes are left, and {acknowledged} were acknowledged')
         check(all(gateway.get(f'data/{key}') == content(key, 2000) for key in found), 'an object has other bytes')
         kept.append(f'{len(found)} of {len(keys) - 1}')
     return f'prefixes of {", ".join(kept)} writes are left'
@@ -116,7 +115,7 @@ def erased_disk():
 def failing_network():
     """Nobody touches the gateway."""
     network, waits = Network(), []
-    gateway = Gateway(network, '--commit-every', 1)
+    gateway = Gateway(network, '--commit-every', 1, '--ack', 'spool')
     gateway.put('data')
     writer = Writer(gateway, 0)
 
@@ -148,7 +147,7 @@ def failing_network():
 def first_holder_dies():
     """A large pack goes to one node, from which the others fetch it.  A main network counts a dead node's copy for half an hour."""
     network = Network(DSDN_CHAIN_ID='celestia', DSDN_BLOCK_MS='1000', DSDN_PARAMETERS='')
-    gateway, data = Gateway(network), content(0, 4 * MIB)
+    gateway, data = Gateway(network, '--ack', 'spool'), content(0, 4 * MIB)
     gateway.put('data')
     gateway.put('data/large', data)
 

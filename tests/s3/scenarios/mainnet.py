@@ -26,7 +26,7 @@ def small_files(network, gateway):
 def outage(network, gateway):
     """The small files are not settled, so they keep their part of the spool."""
     objects, spool = {}, gateway.data / 'buckets/spool'
-    gateway.restart('--spool', SPOOL_MIB)
+    gateway.restart('--spool', SPOOL_MIB, '--ack', 'spool')
     gateway.put('large')
     unsettled, room = set(spool.iterdir()), SPOOL_MIB - disk_bytes(spool) // MIB
     check(room <= SPOOL_MIB - FILES * 4096 // MIB, 'the spool has dropped unsettled writes although it had room')

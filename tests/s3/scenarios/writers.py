@@ -76,11 +76,12 @@ def takeover():
 
 
 def absent_writer():
-    """The first gateway is down during the takeover, with writes in its spool."""
+    """The first gateway is down during the takeover, with writes that it has confirmed from its spool."""
     network = Network()
-    first = Gateway(network)
+    first = Gateway(network, '--ack', 'spool')
     first.put('data')
-    first.put('data/ready', headers={'if-none-match': '*'})
+    first.put('data/ready')
+    first.wait_until_published()
     network.run('kill', 'coordinator')
     for n in range(20):
         first.put(f'data/{n}', b'first')

@@ -24,6 +24,8 @@ static struct test_node {
     struct dsdn_serve *serve;
     struct copy *copies;
     bool dead;
+    /* Carries out a request about a tail; may be NULL. */
+    void (*take_tail)(struct test_node *n, struct dsdn_job *job, uint8_t *reply);
     int refusal;               /* of offers */
     uint64_t leaf_ms, free_ms; /* that it takes for each leaf, and when it is done with the last */
     uint64_t queued_ms, sent_ms; /* of the uplink's time: what its leaves need, and have had */
@@ -143,6 +145,7 @@ static inline void serve(const struct dsdn_client_out *out)
     if (out->bytes.len) memcpy(request + out->head.len, out->bytes.bytes, out->bytes.len);
     (void)dsdn_serve_take(n->serve, request, out->head.len + out->bytes.len, 0, ticks_ms, &job);
     job.store = &store;
+    if (job.cost && job.ask.kind == DSDN_ASK_TAIL && !n->dead) n->take_tail(n, &job, reply);
     size_t len = n->dead ? 0 : dsdn_serve_run(n->serve, &job, ticks_ms, reply);
     dsdn_serve_done(n->serve, &job);
     struct answer *a = malloc(sizeof *a + len);

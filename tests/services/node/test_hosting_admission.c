@@ -18,6 +18,8 @@ static void only_the_owner_manages_a_service_or_visits_a_private_one(void **unus
             assert_int_equal(ask(OWNER, (uint8_t)kind), kind < SERVICE_EXEC ? MUX_OK : MUX_ELSEWHERE);
         }
     }
+    assert_int_equal(ask(STRANGER, SERVICE_TAKE_OVER), MUX_REFUSED);
+    assert_int_equal(ask(OWNER, SERVICE_TAKE_OVER), MUX_OK);
     assert_int_equal(ask(OWNER, UINT8_MAX), MUX_REFUSED);
     assert_int_equal(ask(OWNER, SERVICE_CHANGES), MUX_ELSEWHERE); /* it does not hold the lease */
     t.header.place_cnt = 0;

@@ -194,6 +194,27 @@ static void a_disk_without_a_stamp_or_of_another_term_is_not_used(void **unused)
     }
 }
 
+static void a_node_that_has_lost_synced_writes_starts_only_at_the_owners_command(void **unused)
+{
+    (void)unused;
+    set_manifest(&(struct dsdn_image_manifest){.entrypoint = {"/do", "open", "/data/note", "sync", "0", "say",
+                                                              "synced", "listen", "0", "sleep", "290000"},
+                                               .layers = {t.layer},
+                                               .layer_cnt = 1});
+    expect("admitted");
+    AWAIT(status().running && has_printed("synced;"));
+    if (!service()->instance->has_disk) skip_without("/dev/fuse");
+    AWAIT(status().synced == SYNCED_ON_HOLDER);
+    assert_int_equal(ask(OWNER, SERVICE_TAKE_OVER), MUX_OK); /* too early, so it does not count */
+    lose_spool();
+    AWAIT(status().awaits_owner || service()->instance);
+    assert_null(service()->instance);
+    assert_non_null(strstr(status().waiting, "dsdn service take-over"));
+    assert_int_equal(ask(OWNER, SERVICE_TAKE_OVER), MUX_OK);
+    AWAIT(status().probe.role == SERVICE_SERVING);
+    assert_true(status().loss.term);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -203,6 +224,7 @@ int main(int argc, char **argv)
         TEST(a_service_whose_data_is_gone_does_not_start_empty),
         TEST(what_only_the_disk_has_survives_crashes_a_bad_version_and_a_stop),
         TEST(a_disk_without_a_stamp_or_of_another_term_is_not_used),
+        TEST(a_node_that_has_lost_synced_writes_starts_only_at_the_owners_command),
         TEST(the_data_of_a_version_is_kept_once_it_takes_visitors),
     };
     if (argc == 3 && strcmp(argv[2], IMAGE_TASK_ARGUMENT) == 0) return perform_task();

@@ -383,7 +383,7 @@ static void entries_have_the_documented_format(void **state)
     struct bucket_entry *listed = stored("\377coci/a");
     assert_non_null(listed);
     free(listed);
-    OCI(202, "x-dsdn-durability: spool", "DELETE /v2/a/manifests/%s", signature.s);
+    OCI(202, "x-dsdn-durability: nodes", "DELETE /v2/a/manifests/%s", signature.s);
     expect_attribute("a/_referrers/" HELLO "/", signature.s, ":oci-type", NULL);
 }
 

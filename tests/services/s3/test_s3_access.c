@@ -27,7 +27,10 @@
 static int setup(void **state)
 {
     gw_setup(state);
-    ASK(200, "", "PUT /old");
+    struct bucket_settings old = gw.options.defaults;
+    strcpy(old.name, "old");
+    RIG_OK(space_create(gw.options.space, &old, NULL, NULL, &rig.error));
+    side_flush(&rig.sides[0]);
     gw_stop();
     side_make_format_1(side_start(0), "old");
     side_stop(&rig.sides[0]);
@@ -360,7 +363,7 @@ static void the_policy_of_another_writer_applies(void **state)
     (void)state;
     side_flush(&rig.sides[0]);
     ASK(200, "", "GET /test/k");
-    struct space *other = side_start(1)->space;
+    struct space *other = gw_start_command()->space;
     RIG_OK(space_find(other, "test", &bucket, &rig.error));
     RIG_OK(bucket_write(bucket, &(struct bucket_change){.entry = &entry}, 1, 0, NULL, &rig.error));
     bucket_release(bucket);

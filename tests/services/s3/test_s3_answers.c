@@ -19,6 +19,8 @@
 #define TIME      "2001-09-09T01:46:40.000Z"
 #define MODIFIED  "Last-Modified: Sun, 09 Sep 2001 01:46:40 GMT|"
 #define SPOOL     "x-dsdn-durability: spool|"
+#define NODES     "x-dsdn-durability: nodes|"
+#define LOG       "x-dsdn-durability: log|"
 #define XML       "Content-Type: application/xml|"
 #define ACCOUNT   "(ID(0123)DisplayName(dsdn))"
 #define ETAG(md5) "ETag(&quot;" md5 "&quot;)"
@@ -57,23 +59,23 @@ static const struct step {
 } steps[] = {
     {"CreateBucket", "PUT /new",
      "<CreateBucketConfiguration><LocationConstraint>eu</LocationConstraint></CreateBucketConfiguration>",
-     200, SPOOL "Location: /new|", ""},
+     200, LOG "Location: /new|", ""},
     {"HeadBucket", "HEAD /new", "", 200, "", ""},
     {"ListBuckets", "GET /?prefix=n", "", 200, XML,
      "ListAllMyBucketsResult(Owner" ACCOUNT "Buckets(Bucket(Name(new)CreationDate(2*Z)))Prefix(n))"},
     {"GetBucketLocation", "GET /new?location", "", 200, XML, "LocationConstraint(eu)"},
     {"GetBucketVersioning", "GET /new?versioning", "", 200, XML, "VersioningConfiguration()"},
-    {"PutBucketAcl", "PUT /new?acl\nx-amz-acl:bucket-owner-read", "", 200, SPOOL, ""},
+    {"PutBucketAcl", "PUT /new?acl\nx-amz-acl:bucket-owner-read", "", 200, LOG, ""},
     {"GetBucketAcl", "GET /new?acl", "", 200, XML, ACL},
-    {"PutBucketTagging", "PUT /new?tagging", TAGS, 204, SPOOL, ""},
+    {"PutBucketTagging", "PUT /new?tagging", TAGS, 204, NODES, ""},
     {"GetBucketTagging", "GET /new?tagging", "", 200, XML, "Tagging(TagSet(Tag(Key(k=)Value(v&amp;))))"},
-    {"DeleteBucketTagging", "DELETE /new?tagging", "", 204, SPOOL, ""},
+    {"DeleteBucketTagging", "DELETE /new?tagging", "", 204, NODES, ""},
     {"PutBucketCors", "PUT /new?cors",
      "<CORSConfiguration><CORSRule><ID>i</ID><AllowedOrigin>a*z</AllowedOrigin>"
      "<AllowedMethod>HEAD</AllowedMethod><AllowedMethod>DELETE</AllowedMethod>"
      "<AllowedHeader>h</AllowedHeader><ExposeHeader>e</ExposeHeader>"
      "<MaxAgeSeconds>7</MaxAgeSeconds></CORSRule></CORSConfiguration>",
-     200, SPOOL, ""},
+     200, NODES, ""},
     {"GetBucketCors", "GET /new?cors", "", 200, XML,
      "CORSConfiguration(CORSRule(ID(i)AllowedOrigin(a\\*z)AllowedMethod(HEAD)AllowedMethod(DELETE)"
      "AllowedHeader(h)ExposeHeader(e)MaxAgeSeconds(7)))"},
@@ -86,30 +88,30 @@ static const struct step {
      "Access-Control-Expose-Headers: e|Access-Control-Max-Age: 7|"
      "Vary: Origin, Access-Control-Request-Headers, Access-Control-Request-Method|",
      ""},
-    {"DeleteBucketCors", "DELETE /new?cors", "", 204, SPOOL, ""},
+    {"DeleteBucketCors", "DELETE /new?cors", "", 204, NODES, ""},
     {"PutObject",
      "PUT /new/a%20b\nx-amz-meta-m:1\nx-amz-server-side-encryption:AES256\n"
      "x-amz-bucket-object-lock-enabled:False\nx-amz-checksum-crc32:" CRC,
      "hello", 200,
-     SPOOL "ETag: \"" MD5 "\"|x-amz-checksum-crc32: " CRC
+     NODES "ETag: \"" MD5 "\"|x-amz-checksum-crc32: " CRC
            "|x-amz-checksum-type: FULL_OBJECT|x-amz-server-side-encryption: AES256|",
      ""},
-    {"PutObjectTagging", "PUT /new/a%20b?tagging&versionId=null", TAGS, 200, SPOOL, ""},
+    {"PutObjectTagging", "PUT /new/a%20b?tagging&versionId=null", TAGS, 200, NODES, ""},
     {"GetObject", "GET /new/a%20b\nx-amz-checksum-mode:ENABLED", "", 200,
      MODIFIED "ETag: \"" MD5 "\"|Content-Type: binary/octet-stream|x-amz-meta-m: 1|Accept-Ranges: bytes|"
               "x-amz-server-side-encryption: AES256|"
               "x-amz-tagging-count: 1|x-amz-checksum-type: FULL_OBJECT|x-amz-checksum-crc32: " CRC "|",
      "hello"},
-    {"DeleteObjectTagging", "DELETE /new/a%20b?tagging&versionId=null", "", 204, SPOOL, ""},
+    {"DeleteObjectTagging", "DELETE /new/a%20b?tagging&versionId=null", "", 204, NODES, ""},
     {"GetObjectTagging", "GET /new/a%20b?tagging", "", 200, XML, "Tagging(TagSet())"},
-    {"PutObjectAcl", "PUT /new/a%20b?acl&versionId=null\nx-amz-acl:bucket-owner-full-control", "", 200, SPOOL,
+    {"PutObjectAcl", "PUT /new/a%20b?acl&versionId=null\nx-amz-acl:bucket-owner-full-control", "", 200, NODES,
      ""},
     {"GetObjectAcl", "GET /new/a%20b?acl", "", 200, XML, ACL},
     {"CopyObject", "PUT /new/a%20c/1\nx-amz-copy-source:new/a%20b\nx-amz-checksum-algorithm:sha1", "", 200,
-     SPOOL XML,
+     NODES XML,
      "CopyObjectResult(LastModified(" TIME ")" ETAG(MD5) "ChecksumSHA1(" SHA1 ")ChecksumType(FULL_OBJECT))"},
     {"CopyObject", "PUT /new/a%20d\nx-amz-copy-source:new/a%20b\nx-amz-checksum-algorithm:SHA256", "", 200,
-     SPOOL XML,
+     NODES XML,
      "CopyObjectResult(LastModified(" TIME ")" ETAG(MD5) "ChecksumSHA256(" SHA256
                                                          ")ChecksumType(FULL_OBJECT))"},
     {"ListObjects", "GET /new?prefix=a%20&delimiter=/&max-keys=2&encoding-type=url&marker=a%20a", "", 200,
@@ -133,7 +135,7 @@ static const struct step {
     {"CreateMultipartUpload",
      "POST /new/m%20n?uploads\nx-amz-checksum-algorithm:CRC32\nx-amz-checksum-type:composite\n"
      "content-type:a/b\nx-amz-tagging:a=1&b=2",
-     "", 200, SPOOL XML "x-amz-checksum-algorithm: CRC32|x-amz-checksum-type: COMPOSITE|",
+     "", 200, NODES XML "x-amz-checksum-algorithm: CRC32|x-amz-checksum-type: COMPOSITE|",
      "InitiateMultipartUploadResult(Bucket(new)Key(m n)UploadId(" ID "))"},
     {"UploadPart", "PUT /new/m%20n?partNumber=258&uploadId=", "hello", 200,
      SPOOL "ETag: \"" MD5 "\"|x-amz-checksum-crc32: " CRC "|", ""},
@@ -154,8 +156,8 @@ static const struct step {
     {"CompleteMultipartUpload", "POST /new/m%20n?uploadId=\nx-amz-checksum-type:Composite",
      "<CompleteMultipartUpload><Part><PartNumber>258</PartNumber><ETag>" MD5
      "</ETag></Part></CompleteMultipartUpload>",
-     200, SPOOL XML, COMPLETED},
-    {"CompleteMultipartUpload", "POST /new/m%20n?uploadId=", "", 200, SPOOL XML, COMPLETED},
+     200, NODES XML, COMPLETED},
+    {"CompleteMultipartUpload", "POST /new/m%20n?uploadId=", "", 200, NODES XML, COMPLETED},
     {"HeadObject", "HEAD /new/m%20n?partNumber=1\nx-amz-checksum-mode:ENABLED", "", 206,
      MODIFIED "ETag: \"" JOINED_MD5
               "\"|Content-Type: a/b|Accept-Ranges: bytes|x-amz-tagging-count: 2|x-amz-mp-parts-count: 1|"
@@ -172,25 +174,25 @@ static const struct step {
     {"GetObjectAttributes", "GET /new/m%20n?attributes\nx-amz-object-attributes:None", "", 200, MODIFIED XML,
      "GetObjectAttributesResponse()"},
     {"CopyObject", "PUT /new/m%20n\nx-amz-copy-source:new/m%20n\nx-amz-storage-class:STANDARD", "", 200,
-     SPOOL XML,
+     NODES XML,
      "CopyObjectResult(LastModified(" TIME ")" ETAG(JOINED_MD5) "ChecksumCRC32(" JOINED_CRC
                                                                 ")ChecksumType(COMPOSITE))"},
     {"CompleteMultipartUpload", "POST /new/m%20n?uploadId=", "", 404, XML,
      "Error(Code(NoSuchUpload)Message(?*)Resource(/new/m%20n)RequestId(?*))"},
-    {"CreateMultipartUpload", "POST /new/o?uploads", "", 200, SPOOL XML,
+    {"CreateMultipartUpload", "POST /new/o?uploads", "", 200, NODES XML,
      "InitiateMultipartUploadResult(Bucket(new)Key(o)UploadId(" ID "))"},
     {"UploadPartCopy", "PUT /new/o?partNumber=1&uploadId=\nx-amz-copy-source:new/a%20b", "", 200, SPOOL XML,
      "CopyPartResult(LastModified(" TIME ")" ETAG(MD5) ")"},
-    {"AbortMultipartUpload", "DELETE /new/o?uploadId=", "", 204, SPOOL, ""},
+    {"AbortMultipartUpload", "DELETE /new/o?uploadId=", "", 204, NODES, ""},
     {"DeleteObjects", "POST /new?delete",
      "<Delete><Object><Key>a b</Key><VersionId>null</VersionId></Object>"
      "<Object><Key>a d</Key><VersionId>1</VersionId></Object><Object><Key>m n</Key></Object>"
      "<Object><Key>a c/1</Key></Object></Delete>",
-     200, SPOOL XML,
+     200, NODES XML,
      "DeleteResult(Deleted(Key(a b)VersionId(null))Error(Key(a d)VersionId(1)Code(NoSuchVersion)"
      "Message(*version*))Deleted(Key(m n))Deleted(Key(a c/1)))"},
-    {"DeleteObject", "DELETE /new/a%20d?versionId=null&X-Amz-User-Agent=1", "", 204, SPOOL, ""},
-    {"DeleteBucket", "DELETE /new", "", 204, SPOOL, ""},
+    {"DeleteObject", "DELETE /new/a%20d?versionId=null&X-Amz-User-Agent=1", "", 204, NODES, ""},
+    {"DeleteBucket", "DELETE /new", "", 204, LOG, ""},
 };
 
 /* Writes A(x) for <A>x</A>, up to the end tag of the enclosing element, which it returns. */

@@ -1,6 +1,8 @@
 /* The S3 operations, through HTTP, on a network in memory. */
 #include "tests/support/s3_rig.h"
 
+#include "services/s3/task.h"
+
 #include <sodium.h>
 
 enum { MIB = 1 << 20, BIG = 5 * MIB };
@@ -16,7 +18,7 @@ static struct dsdn_view some(size_t from, size_t len)
 static void objects_keep_bytes_and_headers(void **state)
 {
     (void)state;
-    ASK(200, "x-dsdn-durability: spool", "PUT /photos");
+    ASK(200, "x-dsdn-durability: log", "PUT /photos");
     SEND(200, "ETag: " ETAG_HELLO, "hello", "PUT /photos/a%%20b\ncontent-type:text/x\nx-amz-meta-Colour:red\nx-amz-tagging:k=v%%26&a");
     ASK(200, "\r\n\r\nhello", "GET /a%%20b\nhost:photos.s3.test");
     assert_true(gw_has("Content-Type: text/x") && gw_has("x-amz-meta-colour: red") && gw_has("x-amz-tagging-count: 2"));
@@ -43,7 +45,7 @@ static void objects_keep_bytes_and_headers(void **state)
     ASK(409, "BucketNotEmpty", "DELETE /photos");
     SEND(200, "<Deleted>", "<Delete><Object><Key>a b</Key></Object><Object><Key>a b</Key></Object></Delete>", "POST /photos?delete");
     ASK(404, "NoSuchKey", "GET /photos/a%%20b");
-    ASK(204, "x-dsdn-durability: spool", "DELETE /photos");
+    ASK(204, "x-dsdn-durability: log", "DELETE /photos");
     ASK(404, "NoSuchBucket", "GET /photos");
 }
 
@@ -337,7 +339,7 @@ static void a_lock_waits_for_the_log(void **state)
 {
     (void)state;
     side_flush(&rig.sides[0]);
-    struct side *other = side_start(1);
+    struct side *other = gw_start_command();
     gw.turns = false;
     uint64_t serial = space_serial(gw.options.space);
     int fd = start_lock("PUT /test/lock\nif-none-match:*");
@@ -435,6 +437,42 @@ static void another_writer_is_named(void **state)
     side_flush(other);
     SEND(403, "host-b", "ours", "PUT /test/k");
     ASK(200, "theirs", "GET /test/k");
+}
+
+static void a_gateway_that_is_taken_over_answers_no_write(void **state)
+{
+    char id[GW_CAP], list[512] = "";
+    (void)state;
+    start_upload("parts", "", id);
+    SEND(200, "durability: spool", "hello", "PUT /test/parts?uploadId=%s&partNumber=1", id);
+    list_part(list, 1);
+    SEND(200, "durability: nodes", "ours", "PUT /test/k");
+    struct side *other = side_start(1);
+    other->writer->held_back = true; /* so only the nodes know of it */
+    RIG_OK(bucket_configure(other->bucket, BUCKET_SET_WRITER, &(struct bucket_settings){.writer = other->options.writer}, NULL, &rig.error));
+    SEND(403, "take over", "hello", "PUT /test/parts?uploadId=%s&partNumber=2", id);
+    SEND(403, "take over", list, "POST /test/parts?uploadId=%s", id);
+    SEND(403, "take over", "late", "PUT /test/k\nif-match:*");
+    ASK(403, "take over", "DELETE /test/k");
+    ASK(403, "take over", "DELETE /test/missing");
+    rig_expect(other->bucket, "k", "ours");
+}
+
+static void a_long_completion_keeps_its_client_waiting(void **state)
+{
+    char id[GW_CAP], list[4096] = "";
+    (void)state;
+    start_upload("large", "", id);
+    for (int part = 1; part <= 14; part++) {
+        SEND_VIEW(200, "durability: spool", some(0, 5 * MIB), "PUT /test/large?uploadId=%s&partNumber=%d", id, part);
+        list_part(list, part);
+    }
+    s3_api_tasks(gw.api)->options.wait_ms = 1;
+    SEND(200, "Transfer-Encoding: chunked", list, "POST /test/large?uploadId=%s", id);
+    assert_true(gw_has("</CompleteMultipartUploadResult>\r\n0\r\n") && !strstr(strstr(gw.body, "<?xml") + 1, "<?xml"));
+    struct space_status status;
+    space_status(gw.options.space, NULL, &status);
+    assert_int_equal(status.unpublished_cnt, 0);
 }
 
 static void answer_sts(void *self, struct dsdn_request *r, const struct dsdn_pair *params, size_t cnt)
@@ -658,6 +696,8 @@ int main(void)
         GW_TEST(trouble_is_answered_with_its_reason),
         GW_TEST(a_download_that_fails_is_cut_short),
         GW_TEST(another_writer_is_named),
+        GW_TEST(a_gateway_that_is_taken_over_answers_no_write),
+        GW_TEST(a_long_completion_keeps_its_client_waiting),
         GW_TEST(forms_go_to_the_token_service),
         GW_TEST(an_object_of_two_parts_describes_each),
         GW_TEST(parts_and_uploads_are_listed_in_pages),

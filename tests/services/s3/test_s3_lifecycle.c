@@ -1,11 +1,12 @@
 /* link: --wrap=host_run --wrap=host_find_network --wrap=host_join --wrap=host_open_log --wrap=host_open_jobs
    --wrap=host_listen --wrap=host_listen_again --wrap=dsdn_follow_status --wrap=dsdn_service_tell
    --wrap=s3_directory_load_space_key --wrap=remote_open_on_host --wrap=remote_calls --wrap=remote_status
-   --wrap=remote_dates
+   --wrap=remote_dates --wrap=caller_is_direct
    --wrap=clock_ticks --wrap=clock_time --wrap=host_announce --wrap=remote_turn
    --wrap=dsdn_request_after
  * --wrap=space_list --wrap=remote_applied --wrap=space_requests_answer --wrap=host_route_metrics */
 /* The S3 daemon from its start to its end, on a network in memory.  The test is its host and its clock. */
+#include "net/caller.h"
 #include "tests/support/s3_rig.h"
 
 #include "net/service.h"
@@ -42,6 +43,12 @@ SUCCEEDS(host_find_network, (struct host * h, enum peering_program program, ERRO
 SUCCEEDS(host_join, (struct host * h, const struct dsdn_sign_key *key, ERROR))
 SUCCEEDS(host_open_log, (struct host * h, struct dsdn_shelf *shelf, ERROR))
 SUCCEEDS(host_open_jobs, (struct host * h, uint32_t threads, ERROR))
+
+/* The client is in the gateway's own process, which listens. */
+INSTEAD(bool, caller_is_direct, (int fd))
+{
+    return fd >= 0;
+}
 
 INSTEAD(uint64_t, clock_ticks, (void))
 {
@@ -86,6 +93,7 @@ INSTEAD(int, remote_open_on_host,
 {
     assert_int_equal(o->gas_price, options.gas_price);
     rig.sides[0].writer = fake_join(rig.net, o->key->public_key);
+    rig.sides[0].writer->remote.tails = fake_tails_join(rig.tails, o->key->public_key);
     return DSDN_OK;
 }
 
@@ -190,7 +198,9 @@ static int setup(void **state)
 {
     rig_setup(state);
     rig.net->time_ms = NOW_MS - DAY_MS; /* a write is never dated before the log */
+    rig.tails = fake_tails_new(TAIL_NODES);
     memset(&gw, 0, sizeof gw);
+    gw.turns = true;
     RIG_OK(loop_open(&gw.loop, &rig.error));
     RIG_OK(workers_new(1, loop_wake, &gw.loop, &gw.options.jobs, &rig.error));
     dsdn_text_init(&gw.got, 1 << 20, 0);
@@ -220,6 +230,13 @@ static int teardown(void **state)
     s3_keys_free(&gw.keys);
     dsdn_text_free(&gw.got);
     return rig_teardown(state);
+}
+
+/* So that a confirmed write is all that the spool has, and the log makes no batch. */
+static void answer_from_the_spool(void)
+{
+    s3_api_tasks(gw.api)->options.ack = S3_ACK_SPOOL;
+    gw.turns = false;
 }
 
 static void use_registry(void)
@@ -345,7 +362,10 @@ static void take_over_two_buckets(void)
     assert_false(s3_daemon_serves(d));
     tick(HOST_LIVE, 1);
     assert_true(s3_daemon_serves(d));
-    for (int i = 0; i < 10; i++, rig_step())
+    for (int i = 0; i < 3; i++, rig_step())
+        assert_int_equal(d->host.service->duties(d, &rig.error), DSDN_OK);
+    assert_false(s3_daemon_serves(d)); /* the log still names the other one */
+    for (int i = 0; i < 10; i++, rig_turn())
         assert_int_equal(d->host.service->duties(d, &rig.error), DSDN_OK);
     assert_true(!d->taking_over && logged_has("bucket one from host-b") && !logged_has("bucket test"));
     ASK(200, "", "PUT /one/k");
@@ -430,6 +450,7 @@ static void a_request_waits_fifty_seconds_or_five_minutes_for_the_log(void)
 {
     tick(HOST_LIVE, 0);
     ASK(200, "", "PUT /test");
+    gw.turns = false;
     assert_int_equal(time_out("PUT /test/k\nif-none-match:*", 300000), 503);
     assert_true(logged("PutObject failed"));
     use_registry();
@@ -501,6 +522,7 @@ static void metrics_show_requests_the_spool_and_the_funds(void)
                                    .balance = 14,
                                    .paid_bytes = 15};
     dates = (struct remote_dates){.lease_ms = NOW_MS + 3 * DAY_MS - 1, .funded_ms = UINT64_MAX};
+    answer_from_the_spool();
     d->space->commits = 16;
     d->space->conflicts = 17;
     tick(HOST_LIVE, 0);
@@ -567,6 +589,7 @@ static void expect_draining_for(enum host_phase phase, uint64_t ms)
 
 static void stop_without_a_commit(void)
 {
+    answer_from_the_spool();
     tick(HOST_LIVE, 0);
     ASK(200, "", "PUT /test");
     expect_draining_for(HOST_LIVE, 60000);
@@ -638,6 +661,7 @@ static void hold_then_serve(void)
     tick(HOST_LIVE, 0);
     assert_int_equal(gw_close(fd), 200);
 
+    gw.turns = false;
     fd = gw_open("PUT /test/k\nif-none-match:*", 0);
     GW_UNTIL(s3_api_stats(gw.api).waiting);
     ticks = rig.now_ms;
@@ -672,7 +696,7 @@ static void take_over_what_can_be_read(void)
     int rc = DSDN_OK;
     tick(HOST_LIVE, 0);
     list_result = DSDN_E_INCOMPLETE;
-    for (int i = 0; !rc && i < 10; i++, rig_step()) rc = d->host.service->duties(d, &rig.error);
+    for (int i = 0; !rc && i < 10; i++, rig_turn()) rc = d->host.service->duties(d, &rig.error);
     list_result = DSDN_OK;
     assert_true(rc == DSDN_E_INCOMPLETE && logged("bucket test from host-b"));
     for (int i = 0; i < 4; i++) { /* each failure of upkeep is logged once */

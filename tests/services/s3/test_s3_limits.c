@@ -94,7 +94,7 @@ static void a_lock_that_lost_among_thousands_is_not_granted(void **state)
     const struct bucket_entry entry = {.key = bucket_key_of("lock"), .kind = BUCKET_DELETED};
     (void)state;
     side_flush(&rig.sides[0]);
-    struct side *other = side_start(1);
+    struct side *other = gw_start_command();
     gw.turns = false;
     rig.sides[0].writer->held_back = true;
     uint64_t serial = space_serial(gw.options.space);

@@ -503,13 +503,13 @@ static void a_repeated_completion_waits_for_the_last_copy(void **state)
     list_part(list, 1);
     side_flush(&rig.sides[0]);
     rig.net->live_max = 2;
-    SEND(200, "durability: spool", list, "POST /test/k?uploadId=%s", id);
+    SEND(200, "durability: nodes", list, "POST /test/k?uploadId=%s", id);
     rig.net->turn_ms = 60000;
     rig_turns(8);
     RIG_OK(bucket_get(rig.sides[0].bucket, bucket_key_of("k"), &entry, &rig.error));
     assert_true(entry->version.generation);
     free(entry);
-    SEND(200, "durability: spool", list, "POST /test/k?uploadId=%s", id);
+    SEND(200, "durability: nodes", list, "POST /test/k?uploadId=%s", id);
 
     gw.turns = false;
     snprintf(request, sizeof request, "POST /test/k?uploadId=%s\nif-none-match:*", id);

@@ -321,12 +321,28 @@ static void test_a_conversion_survives_a_kill_at_any_step(void **state)
     }
 }
 
+/* The fixtures are of gateways that answered from their spool, and claimed no bucket. */
+static int setup(void **state)
+{
+    gw_setup(state);
+    gw_stop();
+    scratch_remove(&rig.sides[0].dir);
+    fake_free(rig.net);
+    rig.net = fake_new();
+    rig.sides[0].options.claims = false;
+    gw.options.ack = S3_ACK_SPOOL;
+    gw_start();
+    return 0;
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, gw_teardown)
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {GW_TEST(test_stored_buckets_open), GW_TEST(test_a_stored_spool_is_published),
-                                       GW_TEST(test_an_outdated_network_is_only_read_and_the_spool_waits),
-                                       GW_TEST(test_a_conversion_survives_a_kill_at_any_step)};
-    const struct CMUnitTest writing[] = {GW_TEST(write_fixture)};
+    const struct CMUnitTest tests[] = {TEST(test_stored_buckets_open), TEST(test_a_stored_spool_is_published),
+                                       TEST(test_an_outdated_network_is_only_read_and_the_spool_waits),
+                                       TEST(test_a_conversion_survives_a_kill_at_any_step)};
+    const struct CMUnitTest writing[] = {TEST(write_fixture)};
     for (size_t i = 0; i < sizeof pattern; i++) pattern[i] = (uint8_t)(i % 251);
     return getenv("DSDN_WRITE_FIXTURE") ? cmocka_run_group_tests(writing, NULL, NULL) : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -260,7 +260,7 @@ void dsdn_carry_answer(struct dsdn_carry *c, uint32_t slot, struct dsdn_view byt
     if (bytes.len)
         call_respond(s->call, bytes.bytes, bytes.len);
     else
-        call_ignore(s->call);
+        call_leave_unanswered(s->call);
     free(s->room);
     *s = (struct slot){NULL, NULL};
     c->used_slots--;

@@ -33,6 +33,7 @@ struct MHD_Connection {
     struct sockaddr_in client;
     union MHD_ConnectionInfo info;
     const char *query[QUERY_MAX][2];
+    char host[32], length[24]; /* headers; empty: it has neither */
     size_t uploaded;
     bool suspended, broken;
     struct MHD_Response *response;
@@ -80,6 +81,10 @@ static void connection_open(struct dsdn_server *s, struct call *call)
     parse_target(c);
     c->base = (struct connection){.server = s, .mhd = c, .target = strdup(target)};
     c->call = call;
+    if (call->method) {
+        (void)snprintf(c->host, sizeof c->host, "%.*s", (int)strcspn(call->address, "/"), call->address);
+        (void)snprintf(c->length, sizeof c->length, "%zu", call->request_len);
+    }
     c->client.sin_family = AF_INET;
     inet_pton(AF_INET, call->from == call->to ? "127.0.0.1" : call->from->ip, &c->client.sin_addr);
     while (*link) link = &(*link)->next;
@@ -103,8 +108,10 @@ static void connection_close(struct connection **link)
 static void feed(struct MHD_Connection *c)
 {
     const struct call *call = c->call;
+    const char *usual = call->get ? "GET" : "POST";
+    const char *method = call->method ? call->method : usual;
     size_t piece = c->context ? call->request_len - c->uploaded : 0, left = piece;
-    if (request_step(c->base.server, c, c->target, call->get ? "GET" : "POST", "HTTP/1.1",
+    if (request_step(c->base.server, c, c->target, method, "HTTP/1.1",
                      (const char *)call->request + c->uploaded, &left, &c->context) != MHD_YES)
         c->broken = true;
     c->uploaded += piece - left;
@@ -255,6 +262,11 @@ WRAP(int, MHD_get_connection_values, (struct MHD_Connection *c, enum MHD_ValueKi
 {
     const char *header = c->call ? c->call->header : NULL, *colon = header ? strchr(header, ':') : NULL;
     char name[64];
+    if (kind == MHD_HEADER_KIND && c->host[0]) {
+        each(self, kind, "Host", c->host);
+        each(self, kind, "Content-Length", c->length);
+        return 2;
+    }
     if (!colon || kind != MHD_HEADER_KIND) return 0;
     (void)snprintf(name, sizeof name, "%.*s", (int)(colon - header), header);
     each(self, kind, name, colon + 1 + strspn(colon + 1, " "));

@@ -196,7 +196,7 @@ void call_respond(struct call *c, const void *bytes, size_t len)
     struct outgoing out = {.body = {bytes, len}, .status = c->status};
     if (c->to->on_response) c->to->on_response(c->from, &out);
     if (out.withheld) {
-        call_ignore(c);
+        call_leave_unanswered(c);
         return;
     }
     leave_server(c);
@@ -214,7 +214,7 @@ void call_break(struct call *c)
     send_back(c, CALL_BROKEN);
 }
 
-void call_ignore(struct call *c)
+void call_leave_unanswered(struct call *c)
 {
     leave_server(c);
     if (!c->client) call_free(c);

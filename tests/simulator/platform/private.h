@@ -193,6 +193,7 @@ struct call {
     size_t request_len;
     char *header;    /* HTTP: one header line, or NULL */
     bool get;        /* HTTP */
+    const char *method; /* HTTP: static; not NULL: in place of `get`, and with Host and Content-Length */
     bool persistent; /* connect again after a refusal */
     void (*ended)(struct call *call); /* called outside the process; the client then calls call_release */
     void *client;
@@ -233,7 +234,7 @@ struct call *call_accept(struct sim_listener *l);
 /* Each of these ends the server's use of the call. */
 void call_respond(struct call *call, const void *bytes, size_t len);
 void call_break(struct call *call);
-void call_ignore(struct call *call);
+void call_leave_unanswered(struct call *call);
 
 uint64_t link_latency(const struct machine *m);
 bool link_is_open(const struct machine *from, const struct machine *to);

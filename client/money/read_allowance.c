@@ -1,0 +1,34 @@
+#include "client/money/read_allowance.h"
+
+#include "roles/amount.h"
+#include "services/host/read_budget.h"
+#include "sinks/transfer/credit.h"
+#include "views/tokens.h"
+
+enum { GIB = 1 << 30, PERCENT_WITH_FEES = 106 };
+
+struct read_allowance read_allowance_of(const struct dsdn *a)
+{
+    const uint64_t price = dsdn_read_price(follower_state(&a->follower));
+    struct read_allowance allowance = {.price = dsdn_mul_div_up(price, PERCENT_WITH_FEES, 100)};
+    allowance.pays = price && read_payer_budget_left(a->reads, &allowance.left);
+    return allowance;
+}
+
+uint64_t read_allowance_price(const struct read_allowance *allowance, uint64_t bytes)
+{
+    return allowance->pays ? dsdn_mul_div_up(allowance->price, bytes, GIB) : 0;
+}
+
+int read_allowance_take(struct read_allowance *allowance, uint64_t bytes, struct dsdn_error *error)
+{
+    char tokens[CLI_TOKENS_LEN];
+    const uint64_t total = dsdn_capped_add(allowance->taken_bytes, bytes);
+    if (read_allowance_price(allowance, total) > allowance->left)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the rest of this month's read budget does not cover the next step, of %s tokens; "
+                         "raise --read-budget, or set it to 0 to go on at the nodes' free rate",
+                         cli_tokens_text(read_allowance_price(allowance, bytes), tokens));
+    allowance->taken_bytes = total;
+    return DSDN_OK;
+}
