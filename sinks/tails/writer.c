@@ -2,7 +2,8 @@
  *
  * For each node, acknowledged <= sent <= end.  After any failure `sent` goes back to `acknowledged`, and a
  * node skips what it already has.  The backlog holds the bytes that some node still lacks.  Records that are
- * appended while a node syncs travel together in its next request. */
+ * appended while a node syncs travel together in its next request.  No write waits for the slowest of three
+ * working nodes, so that one gets fewer and larger requests. */
 #include "log/array.h"
 #include "sinks/tails/cipher.h"
 #include "sinks/tails/placing.h"
@@ -16,6 +17,7 @@ enum {
     SHORT_WINDOW = 2,     /* ... of which so many may be less than full */
     IDLE_MS = 5000,       /* an empty request then keeps the connection, and reveals a fence or a loss */
     IDLE_MAX_MS = 100000, /* such requests get rarer, since a program may have thousands of idle tails */
+    GATHER_MS = 25,       /* between short requests to the slowest node */
     LATE_MS = 2000,
     PAUSE_MS = 50,
     PAUSE_MAX_MS = 2000,
@@ -31,6 +33,8 @@ struct member {
     uint64_t acknowledged, sent;
     uint64_t told_start;
     uint64_t heard_ms; /* of its last answer, or since when one is awaited */
+    uint64_t sent_ms;  /* of its last request with bytes */
+    uint64_t took_ms;  /* for which its last answer was awaited */
     bool is_lost;
     bool is_over_limit; /* a new tail would meet the same limit */
     uint32_t pause_ms;  /* not 0: its last request has failed ... */
@@ -161,6 +165,7 @@ static void take_answer(struct tail_writer *w, struct member *m, const struct ta
 {
     const enum tail_result result = call->code ? TAIL_DISK_FAILED : call->answer.result;
     const bool has_range = result != TAIL_ABSENT && result != TAIL_DISK_FAILED;
+    m->took_ms = w->now_ms - m->heard_ms;
     m->heard_ms = w->now_ms;
     m->is_over_limit = result == TAIL_OWNER_FULL || result == TAIL_NO_LEASE;
     w->is_fenced |= result == TAIL_WAS_FENCED;
@@ -196,23 +201,26 @@ static uint32_t count_short_calls(const struct member *m)
     return cnt;
 }
 
-static bool is_due(const struct tail_writer *w, const struct member *m, size_t len)
+static bool is_due(const struct tail_writer *w, const struct member *m, size_t len, bool is_spare)
 {
     if (m->is_lost || w->now_ms < m->again_ms) return false;
     if (m->pause_ms) return !m->call_cnt;
-    if (len) return m->call_cnt < WINDOW && (len == TAIL_PART_MAX || count_short_calls(m) < SHORT_WINDOW);
+    if (len == TAIL_PART_MAX) return m->call_cnt < WINDOW;
+    if (len && is_spare && m->sent_ms && w->now_ms - m->sent_ms < GATHER_MS) return false;
+    if (len) return m->call_cnt < WINDOW && count_short_calls(m) < SHORT_WINDOW;
     const uint64_t idle_ms = MIN(IDLE_MS + ((w->now_ms - w->appended_ms) / 2), (uint64_t)IDLE_MAX_MS);
     return !m->call_cnt && (m->told_start < w->start.position || w->now_ms - m->heard_ms >= idle_ms);
 }
 
-static void send_requests(struct tail_writer *w, struct member *m, const uint8_t node[32])
+static void send_requests(struct tail_writer *w, struct member *m, const uint8_t node[32], bool is_spare)
 {
     for (;;) {
         const uint64_t position = next_position(w, m);
         struct dsdn_view bytes = {
             .len = is_behind(w, m) ? 0 : (size_t)MIN(w->end - position, (uint64_t)TAIL_PART_MAX)};
-        if (!is_due(w, m, bytes.len)) return;
+        if (!is_due(w, m, bytes.len, is_spare)) return;
         if (bytes.len) bytes.bytes = w->backlog.bytes + w->backlog.len - (w->end - position);
+        if (bytes.len) m->sent_ms = w->now_ms;
         if (!m->call_cnt) m->heard_ms = w->now_ms;
         const uint32_t at = (m->first + m->call_cnt++) % WINDOW;
         struct tail_call *call = &m->calls[at];
@@ -237,6 +245,24 @@ static const char *find_trouble(const struct tail_writer *w, const struct member
 
 /* ---- all nodes ---- */
 
+static uint64_t slowness(const struct tail_writer *w, const struct member *m)
+{
+    return MAX(m->took_ms, m->call_cnt ? w->now_ms - m->heard_ms : 0);
+}
+
+/* The slowest node without which the others make a record safe, or TAIL_NODES. */
+static uint32_t find_spare(const struct tail_writer *w)
+{
+    uint32_t spare = TAIL_NODES;
+    if (w->placing.place.node_cnt < TAIL_NODES) return TAIL_NODES;
+    for (uint32_t i = 0; i < TAIL_NODES; i++) {
+        if (find_trouble(w, &w->members[i])) return TAIL_NODES;
+        if (!tail_placing_is_quorum(&w->placing, (i + 1) % TAIL_NODES, (i + 2) % TAIL_NODES)) continue;
+        if (spare == TAIL_NODES || slowness(w, &w->members[i]) >= slowness(w, &w->members[spare])) spare = i;
+    }
+    return spare;
+}
+
 void tail_writer_step(struct tail_writer *w, uint64_t now_ms)
 {
     const struct tail_place *place = &w->placing.place;
@@ -255,7 +281,9 @@ void tail_writer_step(struct tail_writer *w, uint64_t now_ms)
         }
     }
     shorten_backlog(w);
-    for (uint32_t i = 0; i < place->node_cnt; i++) send_requests(w, &w->members[i], place->nodes[i]);
+    const uint32_t spare = find_spare(w);
+    for (uint32_t i = 0; i < place->node_cnt; i++)
+        send_requests(w, &w->members[i], place->nodes[i], i == spare);
 }
 
 static void describe_placing(const struct tail_placing *p, struct tail_status *status)

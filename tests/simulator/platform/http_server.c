@@ -3,6 +3,7 @@
 #include "tests/simulator/platform/private.h"
 
 #include "log/source.h"
+#include "net/caller.h"
 #include "net/private.h"
 
 #include <arpa/inet.h>
@@ -284,9 +285,18 @@ WRAP(const union MHD_ConnectionInfo *, MHD_get_connection_info, (struct MHD_Conn
 {
     if (type == MHD_CONNECTION_INFO_CLIENT_ADDRESS)
         c->info.client_addr = (struct sockaddr *)&c->client;
+    else if (type == MHD_CONNECTION_INFO_CONNECTION_FD)
+        c->info.connect_fd = -1;
     else
         c->info.socket_context = &c->base;
     return &c->info;
+}
+
+/* No simulated machine runs a proxy. */
+WRAP(bool, caller_is_direct, (int fd))
+{
+    (void)fd;
+    return true;
 }
 
 WRAP(void, MHD_suspend_connection, (struct MHD_Connection *c))
