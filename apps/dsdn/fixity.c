@@ -67,7 +67,7 @@ static void put_time(struct dsdn_text *t, const char *key, uint64_t time_ms)
 void fixity_describe_tally(struct dsdn_text *t, const struct copy_tally *tally)
 {
     for (enum copy_verdict v = COPY_INTACT; v < COPY_VERDICTS; v++)
-        dsdn_text_member_u64(t, copy_verdict_name(v), tally->by_verdict[v]);
+        dsdn_text_member_u64(t, client_copy_verdict_name(v), tally->by_verdict[v]);
     dsdn_text_member_u64(t, "repaired", tally->repaired);
 }
 
@@ -81,7 +81,7 @@ static void put_nodes(struct dsdn_text *t, const struct copy_check *c)
 {
     struct copy_tally tally;
     begin_list(t, "nodes");
-    for (size_t next = 0; copy_check_next_node(c, &next, &tally);) {
+    for (size_t next = 0; client_copy_check_next_node(c, &next, &tally);) {
         dsdn_text_open(t, '{');
         client_describe_id(t, "node", tally.node);
         fixity_describe_tally(t, &tally);
@@ -100,7 +100,7 @@ static void put_copies(struct sheet *s, const struct copy_check *c)
         client_describe_id(t, "node", copy->node);
         client_describe_id(t, "chunk", copy->chunk);
         if (copy->size) dsdn_text_member_u64(t, "size", copy->size);
-        dsdn_text_member_string(t, "result", copy_verdict_name(copy->verdict));
+        dsdn_text_member_string(t, "result", client_copy_verdict_name(copy->verdict));
         if (copy->verdict == COPY_DAMAGED) client_describe_bool(t, "repaired", copy->is_repaired);
         put_time(t, "checked", copy->time_ms);
         dsdn_text_close(t, '}');

@@ -146,7 +146,8 @@ static int verify_index(struct call *c, struct dsdn_error *error)
         rc = check_packs_exist(&c->usage, error);
     }
     if (!rc) rc = check_packs_whole(&c->usage, error);
-    if (c->visit.space && damage_check(c->visit.space, &damage) && !rc) rc = client_fail(error, &damage);
+    if (c->visit.space && client_damage_check(c->visit.space, &damage) && !rc)
+        rc = client_fail(error, &damage);
     return rc;
 }
 
@@ -249,7 +250,7 @@ static int open_journal(struct call *c, struct dsdn_error *error)
                                  excludes_given(c->options) ? "excludes" : NULL};
     char path[AGENT_PATH_LEN];
     const int rc = note_path(c, "unfinished", words, sizeof words / sizeof *words, path, error);
-    return rc ? rc : check_journal_open(&c->journal, path, c->restarts, clock_time(), error);
+    return rc ? rc : client_check_journal_open(&c->journal, path, c->restarts, clock_time(), error);
 }
 
 static int list_needed_chunks(struct call *c, struct dsdn_error *error)
@@ -278,11 +279,11 @@ static int plan_copies(struct call *c, struct dsdn_error *error)
                                     .head_ms = dsdn_object_at(s, head)->declared_ms};
     /* If the log lacks packs, the files are still read, so that those which are lost get named. */
     c->is_whole_bucket = !c->has_files || c->usage.missing || !(selects_files(c) || *v->place.key);
-    int rc = c->is_whole_bucket ? copy_check_list(v->space, &v->place.id, &c->copies.chunks, error)
+    int rc = c->is_whole_bucket ? client_copy_check_list(v->space, &v->place.id, &c->copies.chunks, error)
                                 : list_needed_chunks(c, error);
     if (!rc && !c->copies.chunks.cnt)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has no stored data of the bucket");
-    return rc ? rc : copy_check_plan(&c->copies, error);
+    return rc ? rc : client_copy_check_plan(&c->copies, error);
 }
 
 static struct check_record record_of(const struct folder_fixity *file)
@@ -299,7 +300,8 @@ static void plan_files(struct call *c, uint64_t *cnt, uint64_t *bytes)
     *cnt = *bytes = c->visit.folders.total = 0;
     for (size_t i = 0; c->has_files && i < c->files.cnt; i++) {
         struct folder_fixity *file = &c->files.files[i];
-        const struct check_record like = record_of(file), *found = check_journal_find(&c->journal, &like);
+        const struct check_record like = record_of(file),
+                                  *found = client_check_journal_find(&c->journal, &like);
         if (found) {
             memcpy(file->sha256, found->value, 32);
             file->read_ms = found->time_ms;
@@ -318,7 +320,7 @@ static uint64_t print_price(struct call *c, uint64_t copies, uint64_t copy_bytes
     char tokens[2][CLI_TOKENS_LEN];
     uint64_t files, file_bytes;
     plan_files(c, &files, &file_bytes);
-    const uint64_t price = read_allowance_price(allowance, copy_bytes + file_bytes);
+    const uint64_t price = client_read_allowance_price(allowance, copy_bytes + file_bytes);
     say_line(spoken("to read:     %llu bytes in %s, and %llu bytes in %s"), (unsigned long long)copy_bytes,
              SPOKEN_COUNTED(copies, "copy", "copies"), (unsigned long long)file_bytes,
              SPOKEN_COUNTED(files, "file", "files"));
@@ -340,7 +342,7 @@ static int plan(struct call *c, struct dsdn_error *error)
     if (!rc) rc = open_journal(c, error);
     if (!rc) rc = plan_copies(c, error);
     if (rc) return rc;
-    c->allowance = read_allowance_of(c->visit.session.client);
+    c->allowance = client_read_allowance_of(c->visit.session.client);
     if (c->journal.earlier_cnt)
         say_line(spoken("resumed:     the check that began on %s; --restart begins anew"),
                  report_date(spoken, c->journal.begun_ms, date));
@@ -350,7 +352,7 @@ static int plan(struct call *c, struct dsdn_error *error)
     client_describe_bool(t, "resumed", c->journal.earlier_cnt != 0);
     dsdn_text_member_u64(t, "begun_ms", c->journal.begun_ms);
     dsdn_text_member_u64(t, "bytes_to_read", bytes);
-    dsdn_text_member_decimal(t, "price", read_allowance_price(&c->allowance, bytes));
+    dsdn_text_member_decimal(t, "price", client_read_allowance_price(&c->allowance, bytes));
     return DSDN_OK;
 }
 
@@ -358,12 +360,12 @@ static int plan(struct call *c, struct dsdn_error *error)
 
 static int read_file(struct call *c, struct folder_fixity *file, struct dsdn_error *error)
 {
-    int rc = read_allowance_take(&c->allowance, file->stored_bytes, error);
+    int rc = client_read_allowance_take(&c->allowance, file->stored_bytes, error);
     if (!rc) rc = folder_verify_read(&c->files, file, error);
     if (rc || file->failure) return rc;
     file->read_ms = clock_time();
     const struct check_record record = record_of(file);
-    return check_journal_add(&c->journal, &record, error);
+    return client_check_journal_add(&c->journal, &record, error);
 }
 
 static int read_files(struct call *c, struct dsdn_error *error)
@@ -379,9 +381,9 @@ static int read_files(struct call *c, struct dsdn_error *error)
 
 static int read_all(struct call *c, struct dsdn_error *error)
 {
-    int rc = copy_check_read(&c->copies, error);
-    if (!rc) rc = copy_check_gather(&c->copies, error);
-    if (!rc) rc = copy_check_await_repair(&c->copies, error);
+    int rc = client_copy_check_read(&c->copies, error);
+    if (!rc) rc = client_copy_check_gather(&c->copies, error);
+    if (!rc) rc = client_copy_check_await_repair(&c->copies, error);
     if (!rc && c->fault.code) {
         rc = read_index(c, error);
         if (!rc && c->has_files) (void)print_price(c, 0, 0);
@@ -413,7 +415,7 @@ static void print_node(const struct copy_tally *tally)
 
 static void print_copies(const struct call *c, bool is_finished)
 {
-    struct copy_tally tally = copy_check_tally(&c->copies);
+    struct copy_tally tally = client_copy_check_tally(&c->copies);
     struct dsdn_text *t = answer_details();
     say_line(is_finished
                  ? spoken("intact:      %llu of %s; every byte of those was read, %llu in all")
@@ -426,7 +428,7 @@ static void print_copies(const struct call *c, bool is_finished)
     fixity_describe_tally(t, &tally);
     dsdn_text_close(t, '}');
     answer_list("nodes");
-    for (size_t next = 0; copy_check_next_node(&c->copies, &next, &tally);) print_node(&tally);
+    for (size_t next = 0; client_copy_check_next_node(&c->copies, &next, &tally);) print_node(&tally);
 }
 
 static void print_files(const struct call *c)
@@ -448,7 +450,7 @@ static void print_files(const struct call *c)
 /* The gravest comes first. */
 static int judge(const struct call *c, struct dsdn_error *error)
 {
-    const struct copy_tally all = copy_check_tally(&c->copies);
+    const struct copy_tally all = client_copy_check_tally(&c->copies);
     const uint64_t failed = c->visit.folders.totals.failed, damaged = all.by_verdict[COPY_DAMAGED];
     const char *hope =
         all.repaired < damaged ? "; nodes are still repairing copies, so check again later" : "";
@@ -506,11 +508,11 @@ static int verify_data(struct call *c, struct dsdn_error *error)
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = read_index(c, error);
     if (!rc) rc = plan(c, error);
-    if (!rc && c->options->dry_run && (rc = damage_check(c->visit.space, error)) == DSDN_OK)
+    if (!rc && c->options->dry_run && (rc = client_damage_check(c->visit.space, error)) == DSDN_OK)
         agent_info(c->visit.session.client, "%s", spoken("dry run: no copy was checked"));
     if (rc || c->options->dry_run) return rc;
     rc = read_all(c, error);
-    if (copy_check_gather(&c->copies, &why) && !rc) rc = client_fail(error, &why);
+    if (client_copy_check_gather(&c->copies, &why) && !rc) rc = client_fail(error, &why);
     session_clear_line(&c->visit.session);
     print_copies(c, !rc);
     if (c->has_files) print_files(c);
@@ -518,7 +520,7 @@ static int verify_data(struct call *c, struct dsdn_error *error)
         (void)judge(c, &why);
         rc = write_report(c, &why, error);
     }
-    if (!rc) rc = check_journal_end(&c->journal, error);
+    if (!rc) rc = client_check_journal_end(&c->journal, error);
     (void)fflush(stdout);
     if (!rc) return why.code ? client_fail(error, &why) : DSDN_OK;
     agent_warn(c->visit.session.client, "%s",
@@ -557,7 +559,7 @@ int command_bucket_verify(const struct options *o, bool restarts, const struct c
     rc = visit_open_as(&c.visit, o, (struct client_space_options){.nodes_only = true}, error);
     if (!rc) rc = reads ? verify_data(&c, error) : verify_index(&c, error);
     folder_verify_close(&c.files);
-    copy_check_free(&c.copies);
-    check_journal_close(&c.journal);
+    client_copy_check_free(&c.copies);
+    client_check_journal_close(&c.journal);
     return visit_close(&c.visit, rc);
 }

@@ -126,7 +126,7 @@ int client_health_of_state(struct client_space *s, struct bucket *state, struct 
                              : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of packs");
     if (!rc) rc = client_chunks_of_needs(s, bucket_id(state), needs, &list, error);
     if (!rc) rc = judge_chunks(s->client, &list, json, error);
-    const int damaged = damage_check(s, rc ? NULL : error);
+    const int damaged = client_damage_check(s, rc ? NULL : error);
     if (!rc) rc = damaged;
     if (cursor) bucket_cursor_free(cursor);
     if (needs) bucket_needs_free(needs);

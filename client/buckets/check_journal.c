@@ -50,8 +50,8 @@ static int load(struct check_journal *j, struct dsdn_error *error)
     return rc;
 }
 
-int check_journal_open(struct check_journal *j, const char *path, bool anew, uint64_t now_ms,
-                       struct dsdn_error *error)
+int client_check_journal_open(struct check_journal *j, const char *path, bool anew, uint64_t now_ms,
+                              struct dsdn_error *error)
 {
     (void)snprintf(j->path, sizeof j->path, "%s", path);
     int rc = dsdn_io_open(io, j->path, O_RDWR | O_CREAT, 0600, &j->fd, error);
@@ -71,7 +71,7 @@ int check_journal_open(struct check_journal *j, const char *path, bool anew, uin
     return DSDN_OK;
 }
 
-void check_journal_close(struct check_journal *j)
+void client_check_journal_close(struct check_journal *j)
 {
     struct stat file;
     /* An empty one that stays is harmless. */
@@ -80,12 +80,14 @@ void check_journal_close(struct check_journal *j)
     free(j->earlier);
 }
 
-const struct check_record *check_journal_find(const struct check_journal *j, const struct check_record *like)
+const struct check_record *client_check_journal_find(const struct check_journal *j,
+                                                     const struct check_record *like)
 {
     return j->earlier_cnt ? bsearch(like, j->earlier, j->earlier_cnt, sizeof *like, compare_records) : NULL;
 }
 
-int check_journal_add(struct check_journal *j, const struct check_record *record, struct dsdn_error *error)
+int client_check_journal_add(struct check_journal *j, const struct check_record *record,
+                             struct dsdn_error *error)
 {
     uint8_t bytes[RECORD_LEN];
     memcpy(bytes, record->key, 32);
@@ -100,7 +102,7 @@ int check_journal_add(struct check_journal *j, const struct check_record *record
     return record->kind == CHECK_COPY_DAMAGED ? dsdn_io_sync(io, j->fd, j->path, error) : DSDN_OK;
 }
 
-int check_journal_end(struct check_journal *j, struct dsdn_error *error)
+int client_check_journal_end(struct check_journal *j, struct dsdn_error *error)
 {
     const int rc = dsdn_io_truncate(io, j->fd, 0, j->path, error);
     return rc ? rc : dsdn_io_sync(io, j->fd, j->path, error);

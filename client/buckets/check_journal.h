@@ -45,16 +45,18 @@ struct check_journal {
     char path[PATH_MAX];
 };
 
-/* check_journal_open creates the file if need be.  With `anew` it drops the earlier records.  LOCKED: another
- * process has it.  *j starts zeroed, and check_journal_close is due after a failure too. */
-int check_journal_open(struct check_journal *j, const char *path, bool anew, uint64_t now_ms,
-                       struct dsdn_error *error);
-void check_journal_close(struct check_journal *j);
+/* client_check_journal_open creates the file if need be.  With `anew` it drops the earlier records.  LOCKED:
+ * another process has it.  *j starts zeroed, and client_check_journal_close is due after a failure too. */
+int client_check_journal_open(struct check_journal *j, const char *path, bool anew, uint64_t now_ms,
+                              struct dsdn_error *error);
+void client_check_journal_close(struct check_journal *j);
 
 /* An earlier record with this kind, key and section, and for a copy with this value; or NULL. */
-const struct check_record *check_journal_find(const struct check_journal *j, const struct check_record *like);
-int check_journal_add(struct check_journal *j, const struct check_record *record, struct dsdn_error *error);
+const struct check_record *client_check_journal_find(const struct check_journal *j,
+                                                     const struct check_record *like);
+int client_check_journal_add(struct check_journal *j, const struct check_record *record,
+                             struct dsdn_error *error);
 /* The check is over, so the next one begins anew. */
-int check_journal_end(struct check_journal *j, struct dsdn_error *error);
+int client_check_journal_end(struct check_journal *j, struct dsdn_error *error);
 
 #endif

@@ -34,8 +34,8 @@ static const struct dsdn_state *state_of(const struct copy_check *c)
 
 /* ---- what the log says ---- */
 
-int copy_check_list(struct client_space *s, const struct bucket_id *bucket, struct chunk_list *list,
-                    struct dsdn_error *error)
+int client_copy_check_list(struct client_space *s, const struct bucket_id *bucket, struct chunk_list *list,
+                           struct dsdn_error *error)
 {
     const struct dsdn_state *state = follower_state(&s->client->follower);
     (void)dsdn_objects_with(state, bucket->owner);
@@ -125,9 +125,9 @@ static struct check_record record_of(const struct checked_copy *copy, uint32_t s
 static bool recall(const struct copy_check *c, struct unit *u)
 {
     struct check_record like = record_of(&u->copy, u->section, CHECK_COPY_DAMAGED);
-    const struct check_record *found = check_journal_find(c->journal, &like);
+    const struct check_record *found = client_check_journal_find(c->journal, &like);
     like.kind = CHECK_COPY_INTACT;
-    if (!found && !(found = check_journal_find(c->journal, &like))) return false;
+    if (!found && !(found = client_check_journal_find(c->journal, &like))) return false;
     u->copy.verdict = found->kind == CHECK_COPY_INTACT ? COPY_INTACT : COPY_DAMAGED;
     u->copy.intact_bytes = found->kind == CHECK_COPY_INTACT ? u->len : 0;
     u->copy.time_ms = found->time_ms;
@@ -146,7 +146,7 @@ static int add_and_note(struct copy_check *c, struct checked_copy copy, uint32_t
     const struct check_record record =
         record_of(&copy, section, copy.verdict == COPY_INTACT ? CHECK_COPY_INTACT : CHECK_COPY_DAMAGED);
     const int rc = add_result(c, copy, error);
-    return rc ? rc : check_journal_add(c->journal, &record, error);
+    return rc ? rc : client_check_journal_add(c->journal, &record, error);
 }
 
 static int add_missing(struct copy_check *c, const struct holding *h, struct dsdn_error *error)
@@ -162,7 +162,7 @@ static int add_missing(struct copy_check *c, const struct holding *h, struct dsd
     return rc;
 }
 
-int copy_check_plan(struct copy_check *c, struct dsdn_error *error)
+int client_copy_check_plan(struct copy_check *c, struct dsdn_error *error)
 {
     struct holding h;
     for (uint32_t i = 0; i < c->chunks.cnt; i++) {
@@ -338,7 +338,7 @@ static int begin_unit(struct reading *r, const struct holding *h, struct unit u,
                                      .len = u.len,
                                      .nodes = u.copy.node,
                                      .node_cnt = 1};
-    int rc = read_allowance_take(r->check->allowance, u.len, error);
+    int rc = client_read_allowance_take(r->check->allowance, u.len, error);
     if (!rc) rc = dsdn_client_fetch(r->client->transfers.client, &fetch, clock_ticks(), &u.transfer, error);
     if (rc) return rc;
     assert(r->unit_cnt < sizeof r->units / sizeof *r->units);
@@ -360,7 +360,7 @@ static int read_chunk(struct reading *r, const uint8_t chunk[32], struct dsdn_er
     return rc;
 }
 
-int copy_check_read(struct copy_check *c, struct dsdn_error *error)
+int client_copy_check_read(struct copy_check *c, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct reading *r = reading_begin(c);
@@ -416,9 +416,9 @@ static int ask_holders(struct reading *r, size_t *next, uint64_t *repaired, stru
     return rc;
 }
 
-int copy_check_await_repair(struct copy_check *c, struct dsdn_error *error)
+int client_copy_check_await_repair(struct copy_check *c, struct dsdn_error *error)
 {
-    const struct copy_tally all = copy_check_tally(c);
+    const struct copy_tally all = client_copy_check_tally(c);
     uint64_t repaired = all.repaired, progress_ms = clock_ticks();
     const uint64_t until_ms = progress_ms + MIN(REPAIR_MS, c->space->client->timeout_ms);
     if (repaired == all.by_verdict[COPY_DAMAGED]) return DSDN_OK;
@@ -463,7 +463,7 @@ static void merge_results(struct copy_check *c)
         if (copy->verdict == COPY_INTACT && copy->intact_bytes < copy->size) copy->verdict = COPY_UNREAD;
 }
 
-int copy_check_gather(struct copy_check *c, struct dsdn_error *error)
+int client_copy_check_gather(struct copy_check *c, struct dsdn_error *error)
 {
     const struct damage *met = client_space_damage(c->space);
     const struct check_journal *j = c->journal;
@@ -491,14 +491,14 @@ static void count(struct copy_tally *tally, const struct checked_copy *copy)
     tally->intact_bytes += copy->verdict == COPY_INTACT ? copy->intact_bytes : 0;
 }
 
-struct copy_tally copy_check_tally(const struct copy_check *c)
+struct copy_tally client_copy_check_tally(const struct copy_check *c)
 {
     struct copy_tally tally = {};
     for (size_t i = 0; i < c->cnt; i++) count(&tally, &c->copies[i]);
     return tally;
 }
 
-bool copy_check_next_node(const struct copy_check *c, size_t *next, struct copy_tally *tally)
+bool client_copy_check_next_node(const struct copy_check *c, size_t *next, struct copy_tally *tally)
 {
     if (*next == c->cnt) return false;
     *tally = (struct copy_tally){.node = c->copies[*next].node};
@@ -507,13 +507,13 @@ bool copy_check_next_node(const struct copy_check *c, size_t *next, struct copy_
     return true;
 }
 
-const char *copy_verdict_name(enum copy_verdict verdict)
+const char *client_copy_verdict_name(enum copy_verdict verdict)
 {
     static const char *const names[COPY_VERDICTS] = {"intact", "unread", "missing", "damaged"};
     return names[verdict];
 }
 
-void copy_check_free(struct copy_check *c)
+void client_copy_check_free(struct copy_check *c)
 {
     free(c->chunks.keys);
     free(c->copies);

@@ -5,7 +5,7 @@
  * damaged.  The copies of a chunk are read at the same time, since one node's repair would otherwise have the
  * others mend theirs before their turn.
  *
- *     copy_check_plan, copy_check_read, copy_check_gather, copy_check_await_repair, copy_check_free
+ *     plan, read, gather, await_repair, free
  *
  * The unit of work is one section of one copy, 64 MiB at most.  The allowance is asked before each, and the
  * journal is told after it.  A copy is intact only if all its sections were read.  Calls block. */
@@ -44,34 +44,36 @@ struct copy_check {
     struct chunk_list chunks; /* it takes them over */
     uint64_t head_ms;         /* when the bucket's head last moved */
 
-    uint64_t due_copies, due_bytes; /* that the journal lacks, by copy_check_plan */
-    struct checked_copy *copies;    /* after copy_check_gather: each once, by node and then by chunk */
+    uint64_t due_copies, due_bytes; /* that the journal lacks, by client_copy_check_plan */
+    struct checked_copy *copies;    /* after client_copy_check_gather: each once, by node and then by chunk */
     size_t cnt, cap;
     size_t gathered; /* of the space's damaged copies */
 };
 
-/* copy_check_list adds every chunk that the log has of a bucket, except those that were never stored. */
-int copy_check_list(struct client_space *s, const struct bucket_id *bucket, struct chunk_list *list,
-                    struct dsdn_error *error);
+/* client_copy_check_list adds every chunk that the log has of a bucket, except those that were never stored.
+ */
+int client_copy_check_list(struct client_space *s, const struct bucket_id *bucket, struct chunk_list *list,
+                           struct dsdn_error *error);
 
-int copy_check_plan(struct copy_check *c, struct dsdn_error *error);
+int client_copy_check_plan(struct copy_check *c, struct dsdn_error *error);
 /* Damage is a result and no failure.  INCOMPLETE: the allowance has run out. */
-int copy_check_read(struct copy_check *c, struct dsdn_error *error);
-/* copy_check_gather adds the damage that the space's other reads have met, and sums up the results.  It is
- * due after a failure too, and may be repeated. */
-int copy_check_gather(struct copy_check *c, struct dsdn_error *error);
-/* After copy_check_gather, this waits up to a minute for nodes to say that their damaged copies are whole. */
-int copy_check_await_repair(struct copy_check *c, struct dsdn_error *error);
-void copy_check_free(struct copy_check *c);
+int client_copy_check_read(struct copy_check *c, struct dsdn_error *error);
+/* client_copy_check_gather adds the damage that the space's other reads have met, and sums up the results. It
+ * is due after a failure too, and may be repeated. */
+int client_copy_check_gather(struct copy_check *c, struct dsdn_error *error);
+/* After client_copy_check_gather, this waits up to a minute for nodes to say that their damaged copies are
+ * whole. */
+int client_copy_check_await_repair(struct copy_check *c, struct dsdn_error *error);
+void client_copy_check_free(struct copy_check *c);
 
 /* The copies of one node, or of all. */
 struct copy_tally {
     const uint8_t *node;
     uint64_t cnt, by_verdict[COPY_VERDICTS], repaired, intact_bytes;
 };
-struct copy_tally copy_check_tally(const struct copy_check *c);
+struct copy_tally client_copy_check_tally(const struct copy_check *c);
 /* *next starts as 0.  False: there is no further node. */
-bool copy_check_next_node(const struct copy_check *c, size_t *next, struct copy_tally *tally);
-const char *copy_verdict_name(enum copy_verdict verdict);
+bool client_copy_check_next_node(const struct copy_check *c, size_t *next, struct copy_tally *tally);
+const char *client_copy_verdict_name(enum copy_verdict verdict);
 
 #endif

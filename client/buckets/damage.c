@@ -32,7 +32,7 @@ static void on_failure(void *self, const uint8_t chunk[32], const uint8_t node[3
         d->lacks_memory |= !ARRAY_ADD(d->copies, d->cnt, d->cap, copy);
 }
 
-void damage_watch(struct damage *damage, struct dsdn *client)
+void client_damage_watch(struct damage *damage, struct dsdn *client)
 {
     damage->follower = &client->follower;
     dsdn_client_witness(client->transfers.client, (struct dsdn_witness){on_failure, damage});
@@ -43,7 +43,7 @@ static int by_node(const void *a, const void *b)
     return memcmp(a, b, 32);
 }
 
-int damage_check(const struct client_space *s, struct dsdn_error *error)
+int client_damage_check(const struct client_space *s, struct dsdn_error *error)
 {
     const struct damage *d = client_space_damage(s);
     if (!d->cnt && !d->lacks_memory) return DSDN_OK;

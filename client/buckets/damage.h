@@ -21,12 +21,12 @@ struct damage {
 };
 
 /* *damage starts zeroed, and outlives the client's open transfers. */
-void damage_watch(struct damage *damage, struct dsdn *client);
+void client_damage_watch(struct damage *damage, struct dsdn *client);
 
 /* space.c: what the space has met since it was opened. */
 const struct damage *client_space_damage(const struct client_space *s);
 
-/* damage_check names each node in a warning, and fails with INCOMPLETE if there is any. */
-int damage_check(const struct client_space *s, struct dsdn_error *error);
+/* client_damage_check names each node in a warning, and fails with INCOMPLETE if there is any. */
+int client_damage_check(const struct client_space *s, struct dsdn_error *error);
 
 #endif

@@ -124,7 +124,7 @@ static int open_remote(struct client_space *s, struct dsdn_error *error)
     if (s->options.writes && (rc = light_check_writing(&a->follower, error))) return rc;
     agent_close_transfers(a); /* an outer call's have another key */
     if ((rc = agent_open_transfers_as(a, &s->key, true, error))) return rc;
-    if (s->options.nodes_only) damage_watch(&s->loop->damage, a);
+    if (s->options.nodes_only) client_damage_watch(&s->loop->damage, a);
     const struct remote_options options = {.follower = &a->follower,
                                            .transfers = a->transfers.client,
                                            .live = is_live,

@@ -7,7 +7,7 @@
 
 enum { GIB = 1 << 30, PERCENT_WITH_FEES = 106 };
 
-struct read_allowance read_allowance_of(const struct dsdn *a)
+struct read_allowance client_read_allowance_of(const struct dsdn *a)
 {
     const uint64_t price = dsdn_read_price(follower_state(&a->follower));
     struct read_allowance allowance = {.price = dsdn_mul_div_up(price, PERCENT_WITH_FEES, 100)};
@@ -15,20 +15,20 @@ struct read_allowance read_allowance_of(const struct dsdn *a)
     return allowance;
 }
 
-uint64_t read_allowance_price(const struct read_allowance *allowance, uint64_t bytes)
+uint64_t client_read_allowance_price(const struct read_allowance *allowance, uint64_t bytes)
 {
     return allowance->pays ? dsdn_mul_div_up(allowance->price, bytes, GIB) : 0;
 }
 
-int read_allowance_take(struct read_allowance *allowance, uint64_t bytes, struct dsdn_error *error)
+int client_read_allowance_take(struct read_allowance *allowance, uint64_t bytes, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
     const uint64_t total = dsdn_capped_add(allowance->taken_bytes, bytes);
-    if (read_allowance_price(allowance, total) > allowance->left)
+    if (client_read_allowance_price(allowance, total) > allowance->left)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the rest of this month's read budget does not cover the next step, of %s tokens; "
                          "raise --read-budget, or set it to 0 to go on at the nodes' free rate",
-                         cli_tokens_text(read_allowance_price(allowance, bytes), tokens));
+                         cli_tokens_text(client_read_allowance_price(allowance, bytes), tokens));
     allowance->taken_bytes = total;
     return DSDN_OK;
 }

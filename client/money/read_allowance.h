@@ -17,9 +17,9 @@ struct read_allowance {
 };
 
 /* The client's transfers are open. */
-struct read_allowance read_allowance_of(const struct dsdn *a);
-uint64_t read_allowance_price(const struct read_allowance *allowance, uint64_t bytes);
+struct read_allowance client_read_allowance_of(const struct dsdn *a);
+uint64_t client_read_allowance_price(const struct read_allowance *allowance, uint64_t bytes);
 /* INCOMPLETE: the budget does not cover so many more bytes. */
-int read_allowance_take(struct read_allowance *allowance, uint64_t bytes, struct dsdn_error *error);
+int client_read_allowance_take(struct read_allowance *allowance, uint64_t bytes, struct dsdn_error *error);
 
 #endif

@@ -363,7 +363,7 @@ static void report_unread_dotenvs(struct outgoing *o)
     struct word_list *unread = &o->around.unread;
     for (size_t i = 0; i + 1 < unread->cnt; i += 2) {
         char reason[REASON_CAP];
-        (void)snprintf(reason, sizeof reason, ": the files cannot be searched for its secrets: %.100s",
+        (void)snprintf(reason, sizeof reason, ": its secrets cannot be searched for: %.135s",
                        unread->items[i + 1]);
         report(o, refuses, unread->items[i], reason, refuses ? remedy : "mend it");
     }

@@ -123,6 +123,7 @@ static const struct field fields[] = {
     OWN("endpoint", CLI_TEXT, 0, 0),
     OWN("deleted", CLI_FLAG, 0, 0),
     OWN("restart", CLI_FLAG, 0, 0),
+    OWN("accept-loss", CLI_FLAG, 0, 0),
     PLAIN("deleted", versions.deleted),
     PLAIN("versions", versions.all),
     PLAIN("version-id", versions.id),

@@ -60,6 +60,19 @@ static bool known(const char *english, size_t len)
     return false;
 }
 
+static void join_literals(char *source)
+{
+    char *to = source;
+    for (const char *from = source; *from;) {
+        const size_t gap = *from == '"' && from[1] == '\n' ? 1 + strspn(from + 1, "\n ") : 0;
+        if (gap && from[gap] == '"')
+            from += gap + 1;
+        else
+            *to++ = *from++;
+    }
+    *to = 0;
+}
+
 /* Every literal that follows `call` in a file has a translation.  Returns how many there are. */
 static uint32_t all_known(const char *path, const char *call)
 {
@@ -69,6 +82,7 @@ static uint32_t all_known(const char *path, const char *call)
     assert_int_equal(dsdn_io_read_file(&dsdn_io_system, path, 1 << 20, &text, &len, &error), 0);
     char *source = strndup((const char *)text, len);
     uint32_t found = 0;
+    join_literals(source);
     for (const char *p = source; (p = strstr(p, call)) != NULL; found++) {
         const char *end = p + strlen(call);
         p = call[strlen(call) - 1] == '"' ? end - 1 : strchr(end, '"');

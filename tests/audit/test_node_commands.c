@@ -248,11 +248,17 @@ static void write_token(const char *claims)
     spew_private("token", formatted("e30.%s.c2ln", text));
 }
 
+static void allow_plain_http(bool allows)
+{
+    assert_int_equal(allows ? setenv("DA_ALLOW_PLAIN_HTTP", "1", 1) : unsetenv("DA_ALLOW_PLAIN_HTTP"), 0);
+}
+
 #define visit_all(rows, o) visit(rows, COUNT(rows), o)
 static void visit(const struct visit *rows, size_t cnt, struct audit_options o)
 {
     for (const struct visit *v = rows; v < rows + cnt; v++) {
         node = v->node;
+        allow_plain_http(node.exposed);
         if (node.claims) write_token(node.claims);
         o.token_file = node.claims ? "token" : NULL;
         const struct audit_token tokens[] = {{SOURCE, o.token_file}, {WITNESS, o.token_file}, {0}};
@@ -533,19 +539,23 @@ static int heal_node(void **state)
 {
     (void)state;
     node = (struct script){.head = HEAD};
+    allow_plain_http(false);
     return 0;
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, heal_node)
 
-static void an_exposed_token_gets_a_warning_for_each_node(void **state)
+static void an_exposed_token_is_refused_or_gets_a_warning_for_each_node(void **state)
 {
     (void)state;
     spew_private("exposed", "secret");
     assert_int_equal(chmod("exposed", 0644), 0);
     node.exposed = true;
+    const struct audit_token tokens[] = {{SOURCE, "exposed"}, {WITNESS, "exposed"}, {0}};
+    assert_int_equal(run(find_end, ASKING(.tokens = tokens)), DSDN_E_USAGE);
+    assert_non_null(strstr(last.error.message, "DA_ALLOW_PLAIN_HTTP=1"));
+    allow_plain_http(true);
     for (int quiet = 0; quiet < 2; quiet++) {
-        const struct audit_token tokens[] = {{SOURCE, "exposed"}, {WITNESS, "exposed"}, {0}};
         succeeds(find_end, ASKING(.tokens = tokens, .witness = {{WITNESS}, 1}, .quiet = quiet));
         assert_int_equal(count_of(last.err, "warning: "), 2);
         assert_int_equal(count_of(last.err, "readable by other users"), !quiet);
@@ -629,7 +639,7 @@ int main(void)
         TEST(a_reader_gets_the_settings_of_its_source),
         TEST(doctor_takes_odd_input),
         TEST(a_sample_uses_the_options_for_the_node_of_its_seed),
-        TEST(an_exposed_token_gets_a_warning_for_each_node),
+        TEST(an_exposed_token_is_refused_or_gets_a_warning_for_each_node),
     };
     if (unsetenv("DA_AUTH_TOKEN") || unsetenv("DA_TIMEOUT_MS") || unsetenv("DA_RETRY_DELAY_MS")) return 1;
     if (dsdn_genesis_load(&genesis, &dsdn_io_system, GENESIS, NULL)) return 1;

@@ -212,18 +212,33 @@ static void fill_large(void)
     for (size_t i = 0; i < sizeof large; i += 499) large[i] = (uint8_t)(i % 251);
 }
 
-static void a_car_file_with_a_large_block_passes_the_standard_streams(void **unused)
+static void import_from_a_pipe(void)
 {
-    enum { START = CAR_HEADER_LEN + 3, BLOCK = START + 36, INDEX_BYTES = 1 << 20 };
-    const int input = dup(STDIN_FILENO), output = dup(STDOUT_FILENO);
+    const int input = dup(STDIN_FILENO);
     int ends[2];
-    (void)unused;
-    t.bucket.settings.enc = DSDN_FILE_PLAIN;
     assert_true(!pipe(ends) && write(ends[1], car, sizeof car - 1) > 0 && dup2(ends[0], STDIN_FILENO) >= 0 &&
                 !close(ends[0]) && !close(ends[1]));
     RIG_OK(import("dsdn://test", "-"));
     assert_true(dup2(input, STDIN_FILENO) >= 0 && !close(input));
+}
+
+static void a_private_stream_is_paid_for_in_steps(void **unused)
+{
+    (void)unused;
+    t.bucket.settings.enc = DSDN_FILE_XCHACHA;
+    import_from_a_pipe();
     assert_int_equal(w.paid.bytes, (4 << 20) + CAR_HEADER_LEN - 1);
+}
+
+static void a_car_file_with_a_large_block_passes_the_standard_streams(void **unused)
+{
+    enum { START = CAR_HEADER_LEN + 3, BLOCK = START + 36, INDEX_BYTES = 1 << 20 };
+    const int output = dup(STDOUT_FILENO);
+    (void)unused;
+    t.bucket.settings.enc = DSDN_FILE_PLAIN;
+    w.space.client->options.home = "."; /* for the copy that is searched for secrets */
+    import_from_a_pipe();
+    assert_int_equal(w.paid.bytes, sizeof car - 2 + INDEX_BYTES);
     RIG_OK(export_to("out.car"));
     assert_int_equal(status_of("out.car").st_mode & 0777, 0644);
     assert_int_equal(import("dsdn://test", "missing"), DSDN_E_NOT_FOUND);
@@ -340,6 +355,7 @@ int main(void)
         TEST(every_call_is_repeated_after_again),
         TEST(no_failure_or_interruption_is_overlooked),
         TEST(a_failure_of_the_space_stops_the_other_files),
+        TEST(a_private_stream_is_paid_for_in_steps),
         TEST(a_car_file_with_a_large_block_passes_the_standard_streams),
         TEST(an_export_that_cannot_be_written_fails),
         TEST(all_pieces_of_a_deployed_file_are_compared_and_read),

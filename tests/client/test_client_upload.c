@@ -156,11 +156,19 @@ static int read_nothing(void *self, uint64_t offset, void *bytes, size_t len)
     return DSDN_E_IO;
 }
 
+/* A public file is searched for secrets first. */
+static int read_letters(void *self, uint64_t offset, void *bytes, size_t len)
+{
+    (void)self, (void)offset;
+    memset(bytes, 'a', len);
+    return DSDN_OK;
+}
+
 /* By default the file "a" of 10 bytes, with one copy. */
 static int put(struct dsdn_put_options o, const struct dsdn_upload_status *script, size_t cnt)
 {
     o.struct_size = sizeof o;
-    if (!o.path) o.read = read_nothing;
+    if (!o.path) o.read = o.is_public ? read_letters : read_nothing;
     if (!o.name && !o.path) o.name = "a";
     if (!o.copies) o.copies = 1;
     if (!o.size) o.size = 10;

@@ -131,7 +131,7 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f .env TOKEN=at-home-1; f index.html at-home-1; f dsdn.yaml 'build_files: [index.html]'", "", "at-home-1", NULL},
         {"f .env.example TOKEN=your-token; f index.html your-token", "", "your-token", NULL},
         {"f .env 'KEY=robots.txt\\nPASS=password'; f robots.txt password; f index.html robots.txt", "", "robots.txt", NULL},
-        {"f .env 'ABC\\0DEF'; f index.html", "", "index.html", "not searched for the secrets of .env"},
+        {"f .env 'ABC\\0DEF'; f index.html", "", NULL, "the text as UTF-8; mend it"},
         {"f index.html; f db/a.sql; f db/.gitignore '*.sql'", "", NULL, "db/a.sql: Git ignores it"},
         {"f index.html; f settings.js; f .gitignore settings.js", "", "index.html", "private: settings.js"},
         {"f index.html; f notes/a; f notes/b; f .dockerignore notes", "", "index.html", "out: notes/ (1 in all)"},

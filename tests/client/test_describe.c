@@ -167,7 +167,7 @@ static void files_and_folders_have_the_documented_members(void **state)
                                 true);
     assert_members("'id':null,'deleted':false,'copies_wanted':1,'copies':2,'zones':3,'operators':4,"
                    "'unreachable':true,'repairing':false,'erasure':{'data':5,'parity':6},"
-                   "'challenged':7,'passed':8,'copies_verified':9");
+                   "'sampled':true,'challenged':7,'passed':8,'copies_verified':9");
     client_describe_copy(
         begin(), &(struct dsdn_copy){.chunk = 1, .state = DSDN_COPY_SUSPECT, .node = {2}, .zone = "z"});
     assert_members("'chunk':1,'state':'suspect','node':'02','zone':'z'");

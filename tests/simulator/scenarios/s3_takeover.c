@@ -41,7 +41,7 @@ static struct story {
     struct s3_gateway *gateway; /* that the clients write to */
     struct key keys[KEYS];
     const struct process_status *writers[CLIENTS];
-    bool is_replaced; /* a successor has confirmed a write */
+    bool is_replaced; /* a successor has answered a read */
     bool stops;
     uint32_t confirmed_cnt, quick_cnt, gateway_cnt;
 } story;
@@ -133,15 +133,15 @@ static bool is_content(const struct content *content, unsigned status, const str
            test_file_matches(&file, 0, response->bytes, response->len);
 }
 
-/* A takeover is complete when the successor can confirm a write. */
+/* A takeover is complete when the successor answers a read. */
 static int await_takeover(void *gateway, struct dsdn_error *)
 {
     struct dsdn_buffer response = {};
     char path[PATH_CAP];
     for (int i = 0; i < BUCKETS; i++) {
         (void)snprintf(path, sizeof path, "/bucket-%d/probe", i);
-        const unsigned status = insist(gateway, "PUT", path, &response);
-        SIM_CHECK(status == 200, "%s cannot be written: %u %.*s", path, status, (int)response.len,
+        const unsigned status = insist(gateway, "GET", path, &response);
+        SIM_CHECK(status == 404, "%s cannot be read: %u %.*s", path, status, (int)response.len,
                   response.bytes);
     }
     dsdn_buffer_free(&response);
