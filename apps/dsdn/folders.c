@@ -110,7 +110,7 @@ static int check_outdated(struct visit *v, struct dsdn_error *error)
 {
     const struct options *o = v->session.options;
     if (o->at || o->versions.id || o->dry_run) return DSDN_OK;
-    return outdated_check(v->session.client, v->place.id.owner, error);
+    return outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, error);
 }
 
 static int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

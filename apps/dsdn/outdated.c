@@ -1,6 +1,10 @@
 #include "apps/dsdn/outdated.h"
 
+#include "client/buckets/space_writers.h"
 #include "client/files/probe.h"
+#include "sinks/buckets/tails_look.h"
+
+#include <stdlib.h>
 
 int outdated_check(struct dsdn *client, const uint8_t owner[32], struct dsdn_error *error)
 {
@@ -13,4 +17,34 @@ int outdated_check(struct dsdn *client, const uint8_t owner[32], struct dsdn_err
                      "the download is complete, but may be out of date, because %s; run it again later",
                      used ? "the coordinator has later changes by the owner, which cannot be read yet"
                           : "neither the log nor a coordinator can be reached");
+}
+
+/* A gateway that answers commits its writes by itself, within a minute by default. */
+static int check_tail(struct client_space *s, struct bucket *bucket, struct dsdn_error *error)
+{
+    const struct bucket_settings *b = bucket_settings(bucket);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct tail_look look = {};
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, &why, bucket_look_at_tail(bucket, &look, &why));
+    tail_look_end(&look);
+    if (!rc && !look.has_newer) return DSDN_OK;
+    if (rc != DSDN_E_INTERRUPTED)
+        rc = client_space_ask_writers(s, &(struct writers_query){.bucket = b->name, .variable = getenv}, NULL,
+                                      &why);
+    if (!rc) return DSDN_OK;
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "the download is complete, but %s the last writes and deletions of the gateway on %.40s, which "
+        "cannot be asked.  If it runs, give its URL in DSDN_S3_ENDPOINT.  If it is lost, run `dsdn bucket "
+        "take-over %s`, and download again",
+        look.has_newer ? "lacks" : "may lack", b->writer.name, b->name);
+}
+
+int outdated_check_bucket(struct client_space *s, struct bucket *bucket, const uint8_t owner[32],
+                          struct dsdn_error *error)
+{
+    const int rc = outdated_check(s->client, owner, error);
+    return rc || !bucket ? rc : check_tail(s, bucket, error);
 }

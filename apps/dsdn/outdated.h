@@ -1,13 +1,17 @@
-/* outdated.h: a download during an outage uses the log that the home has, so it may give older files.
+/* outdated.h: a download may give older files: during an outage, it uses the log that the home has, and the
+ * last writes of a lost S3 gateway reach the log only with a takeover.
  *
  * It is never refused for that.  But status 0 needs evidence that the owner has changed nothing since. */
 #ifndef DSDN_APPS_DSDN_OUTDATED_H
 #define DSDN_APPS_DSDN_OUTDATED_H
 
-#include "client/agent.h"
+#include "client/buckets/space.h"
 
 /* outdated_check follows a download of the newest version of something that `owner` stores.  INCOMPLETE: a
  * coordinator knows of later changes, or no source of the log could be asked. */
 int outdated_check(struct dsdn *client, const uint8_t owner[32], struct dsdn_error *error);
+/* The same for a bucket.  INCOMPLETE also if its tail may have later writes, and its gateway is silent. */
+int outdated_check_bucket(struct client_space *s, struct bucket *bucket, const uint8_t owner[32],
+                          struct dsdn_error *error);
 
 #endif

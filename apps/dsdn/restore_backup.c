@@ -87,7 +87,7 @@ static int restore(struct visit *v, const struct folder_address *source, const c
             rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; --at or --before restores an earlier state",
                            c.check.choice.altered.message);
         else if (!rc && !at && !v->folders.options.dry_run)
-            rc = outdated_check(v->session.client, v->place.id.owner, error);
+            rc = outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, error);
     }
     backup_check_free(&c.check);
     backup_home_free(&home);

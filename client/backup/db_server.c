@@ -25,6 +25,18 @@ static const struct db_server SERVERS[] = {
     {"MySQL", "mysqldump" DUMP_OPTIONS, {"ibdata1", "ibtmp1", "mysql.ibd"}, {"mysqld", "mariadbd"}},
     {"MongoDB", "mongodump --archive=dump.archive", {"WiredTiger.lock", "mongod.lock"}, {"mongod"}}};
 
+/* A tablespace of PostgreSQL is a folder such as PG_17_202406281, which may be on another disk. */
+static bool is_in_tablespace(const char *path, size_t *folder_len)
+{
+    for (const char *part = path, *slash; (slash = strchr(part, '/')); part = slash + 1) {
+        int len = 0;
+        (void)sscanf(part, "PG_%*[0-9.]_%*9[0-9]%n", &len);
+        *folder_len = (size_t)(slash + 1 - path);
+        if (len && part + len == slash) return true;
+    }
+    return false;
+}
+
 /* MariaDB has MySQL's files too, so the later row wins. */
 const struct db_server *db_server_of_file(const char *path, size_t *folder_len)
 {
@@ -36,7 +48,7 @@ const struct db_server *db_server_of_file(const char *path, size_t *folder_len)
             if ((!*folder_len || path[*folder_len - 1] == '/') && strcmp(path + *folder_len, *mark) == 0)
                 return &SERVERS[i];
         }
-    return NULL;
+    return is_in_tablespace(path, folder_len) ? &SERVERS[0] : NULL;
 }
 
 /* ---- evidence ---- */
@@ -45,6 +57,7 @@ struct search {
     const struct db_server *server;
     int folder;
     struct stat identity;
+    struct stat parent; /* of a tablespace; otherwise zeros */
     char pid_file[PATH_MAX + 32];
     const char *pid, *recorded_folder; /* from that; "": none */
 };
@@ -79,6 +92,19 @@ static bool has_locked_mark(const struct search *s)
     return is_locked;
 }
 
+/* The server's folder has a link to the parent of each. */
+static bool has_tablespace(const struct search *s, int process)
+{
+    const int fd = openat(process, "cwd/pg_tblspc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *links = fd < 0 ? NULL : fdopendir(fd);
+    bool has = false;
+    if (!links && fd >= 0) close(fd);
+    for (const struct dirent *d; links && !has && (d = readdir(links));)
+        has = *d->d_name != '.' && is_file(fd, d->d_name, &s->parent);
+    if (links) closedir(links);
+    return has;
+}
+
 /* A server works in its folder, but so may a shell.  Where another user's process works is hidden, and then
  * the pid file has to name both it and this very folder. */
 static bool works_in_folder(const struct search *s, int process, const char *pid)
@@ -89,6 +115,7 @@ static bool works_in_folder(const struct search *s, int process, const char *pid
     program[strcspn(read_start(process, "comm", program, sizeof program), "\n")] = 0;
     while (*known && strcmp(*known, program) != 0) known++;
     if (!*known && !is_recorded) return false;
+    if (*known && s->parent.st_ino && has_tablespace(s, process)) return true;
     errno = 0;
     if (is_file(process, "cwd", &s->identity)) return true;
     return errno == EACCES && *known && is_recorded && is_file(AT_FDCWD, s->recorded_folder, &s->identity);
@@ -139,6 +166,10 @@ bool db_server_uses(const struct db_server *server, const char *folder)
 {
     struct search s = {.server = server, .folder = open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC)};
     if (s.folder < 0) return false;
+    size_t len;
+    char inside[PATH_MAX + 2];
+    (void)snprintf(inside, sizeof inside, "%s/", folder);
+    if (is_in_tablespace(inside, &len)) (void)fstatat(s.folder, "..", &s.parent, 0);
     char *lines = read_start(s.folder, PID_FILE, s.pid_file, sizeof s.pid_file);
     s.pid = strsep(&lines, "\n");
     s.recorded_folder = lines ? strsep(&lines, "\n") : "";

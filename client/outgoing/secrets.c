@@ -15,6 +15,7 @@ enum {
     SECRET_MIN = 8, /* shorter values occur by chance */
     WORD_MAX = 19,
     NAME_CAP = 256,
+    HEAD_CAP = 128,
     DOTENV_MAX = 1 << 20,
     NAMELESS_MAX = 16 << 10
 };
@@ -72,6 +73,8 @@ static const struct secret {
                {"*_rsa", PEM_KEY, false},
                {"*_ed25519", PEM_KEY, false},
                {"*.p8", PEM_KEY, false},
+               {"*.crt", PEM_KEY, false},
+               {"*.cer", PEM_KEY, false},
                {"*.pem[.~]*", PEM_KEY, false},
                {"*.key[.~]*", PEM_KEY, false},
                {"*_ecdsa", PEM_KEY, false},
@@ -95,6 +98,10 @@ static const struct secret {
                {"*.kdbx", "", false},
                {"*.tfstate*", "", false},
                {"credentials", "aws_secret_access_key", false},
+               {"access.keys*", "\"token_key\"", false},
+               {"rclone.conf*", "secret", false},
+               {"rclone.conf*", "pass", false},
+               {"rclone.conf*", "token", false},
                {"wp-config.php*", "DB_PASSWORD", false}};
 
 /* No site has these, because it leaves hidden files out.  A service may need them. */
@@ -108,21 +115,42 @@ static const struct secret hidden[] = {{".netrc", "password", false},
                                        {".pgpass", ":", false},
                                        {".my.cnf", "password", false},
                                        {".s3cfg", "secret_key", false},
-                                       {".vault-token", "", false},
                                        {".dev.vars", "=", false},
+                                       {".*password", "", false},
+                                       {".*[-_]token", "", false},
+                                       {".passwd-s3fs", ":", false},
+                                       {".boto", "secret_access_key", false},
+                                       {"hosts.yml", "oauth_token:", false},
+                                       {"*_credentials.json", "\"refresh_token\"", false},
+                                       {"config", "    token: ", false},
                                        {".*_history", "", false},
                                        {"config.json", "\"auths\"", false},
                                        {"config", "client-key-data:", false}};
+
+/* PKCS #1 and #8, and SEC 1: a sequence of the file's length that begins with the version 0 or 1. */
+static bool is_binary_key(const uint8_t *head, uint64_t size)
+{
+    const size_t width = head[1] > 0x80 ? head[1] - 0x80U : 0;
+    if (head[0] != 0x30 || width > 2) return false;
+    const uint8_t *body = head + 2 + width;
+    const uint64_t len = width == 2 ? (256U * head[2]) + head[3] : body[-1];
+    return 2 + width + len == size && body[0] == 2 && body[1] == 1 && body[2] <= 1;
+}
 
 /* A manual or a program that only quotes a key does not begin with it. */
 static int begins_with_key(const struct file_content *content, enum credential *found,
                            struct dsdn_error *error)
 {
-    char head[sizeof "-----BEGIN PGP PRIVATE KEY BLOCK-----" + sizeof "ENCRYPTED"] = "";
+    char head[HEAD_CAP] = "";
     const int rc = file_content_read(content, 0, (uint8_t *)head, MIN(sizeof head - 1, content->size), error);
-    head[strcspn(head, "\n")] = 0;
-    if (!rc && fnmatch("-----BEGIN *PRIVATE KEY*-----*", head, 0) == 0) *found = CREDENTIAL_LIKELY;
-    return rc;
+    if (rc) return rc;
+    if (is_binary_key((const uint8_t *)head, content->size)) *found = CREDENTIAL_LIKELY;
+    char *line = head;
+    while (*line && !isgraph((unsigned char)*line)) line++; /* white space, and a byte order mark */
+    line[strcspn(line, "\n")] = 0;
+    if (secrets_name_is((const char *[]){"-----BEGIN *PRIVATE KEY*-----*", "dsdn-server-1:*", NULL}, line))
+        *found = CREDENTIAL_LIKELY;
+    return DSDN_OK;
 }
 
 static int look_up(const struct secret *table, size_t cnt, const char *const *names,

@@ -2,7 +2,8 @@
  *
  *     tails.c           this run's tails: their life, and what they confirm
  *     tails_record.c    a transaction and its bytes as records of a tail (docs/formats/spool.md)
- *     tails_recover.c   the tail of another run */
+ *     tails_recover.c   the tail of another run
+ *     tails_look.c      what such a tail has, for a reader */
 #ifndef DSDN_SINKS_BUCKETS_TAILS_PRIVATE_H
 #define DSDN_SINKS_BUCKETS_TAILS_PRIVATE_H
 
@@ -53,6 +54,8 @@ bool tail_append_gap(struct tail_writer *writer, uint64_t *end);
 /* Adds a record to `whole`, and sets *is_complete with the last one of a transaction. */
 int tail_gather(struct dsdn_text *whole, struct dsdn_view record, bool *is_complete,
                 struct dsdn_error *error);
+/* Of a gathered transaction. */
+int tail_serial(const struct dsdn_text *whole, uint64_t *serial, struct dsdn_error *error);
 /* Repeats a gathered transaction, unless its serial is `after` or lower.  Its bytes go into new packs. */
 int tail_adopt(struct bucket *b, const struct dsdn_text *whole, uint64_t after, struct dsdn_error *error);
 

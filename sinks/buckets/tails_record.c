@@ -232,13 +232,31 @@ static int adopt(struct bucket *b, struct transaction *t, struct bytes_in *in, s
     return rc;
 }
 
+static int read_transaction(const struct dsdn_text *whole, struct bytes_in *in, struct transaction **t,
+                            struct dsdn_error *error)
+{
+    *in = (struct bytes_in){(const uint8_t *)whole->bytes, (const uint8_t *)whole->bytes + whole->len, false};
+    const size_t len = (size_t)bytes_get_number(in, 4);
+    const struct dsdn_view record = {bytes_take(in, len), len};
+    return in->failed ? fail_malformed(error) : transaction_read(record, t, error);
+}
+
+int tail_serial(const struct dsdn_text *whole, uint64_t *serial, struct dsdn_error *error)
+{
+    struct bytes_in in;
+    struct transaction *t;
+    const int rc = read_transaction(whole, &in, &t, error);
+    if (rc) return rc;
+    *serial = t->header.serial;
+    free(t);
+    return DSDN_OK;
+}
+
 int tail_adopt(struct bucket *b, const struct dsdn_text *whole, uint64_t after, struct dsdn_error *error)
 {
-    struct bytes_in in = {(const uint8_t *)whole->bytes, (const uint8_t *)whole->bytes + whole->len, false};
+    struct bytes_in in;
     struct transaction *t;
-    const size_t len = (size_t)bytes_get_number(&in, 4);
-    const struct dsdn_view record = {bytes_take(&in, len), len};
-    int rc = in.failed ? fail_malformed(error) : transaction_read(record, &t, error);
+    int rc = read_transaction(whole, &in, &t, error);
     if (rc) return rc;
     if (t->header.serial > after) rc = adopt(b, t, &in, error);
     free(t);

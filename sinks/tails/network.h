@@ -49,6 +49,8 @@ static inline const char *tail_call_why(const struct tail_call *call)
 
 /* For a list of reasons: adds "node 8a88e3dd: why" to the text, as far as it fits. */
 void tail_explain(char *text, size_t cap, const uint8_t node[32], const char *why);
+/* Before the first tail_read: the reader fences nothing, and gives the records that the nodes have now. */
+void tail_reader_only_look(struct tail_reader *reader);
 void tail_discard_at(const struct tail_network *network, const uint8_t node[32],
                      const uint8_t id[TAIL_ID_BYTES]);
 

@@ -33,7 +33,7 @@ struct tail_reader {
     struct tail_cipher cipher;
     struct tail_place place;
     struct source sources[TAIL_NODES];
-    bool accepts_loss, has_begun, has_delivered, has_ended;
+    bool accepts_loss, only_looks, has_begun, has_delivered, has_ended;
     uint64_t begun_ms, progress_ms, now_ms;
 
     uint64_t position;     /* of the next record ... */
@@ -100,6 +100,11 @@ void tail_reader_accept_loss(struct tail_reader *r)
     r->accepts_loss = true;
 }
 
+void tail_reader_only_look(struct tail_reader *r)
+{
+    r->only_looks = true;
+}
+
 static void note_failure(struct tail_reader *r, struct source *s, const char *why)
 {
     (void)snprintf(s->why, sizeof s->why, "%s", why);
@@ -122,7 +127,7 @@ static void note_damage(struct tail_reader *r, const char *why)
 static void take_fence(struct tail_reader *r, struct source *s)
 {
     const struct tail_answer *answer = &s->fence.answer;
-    if (s->fence.code || answer->result != TAIL_DONE) {
+    if (s->fence.code || answer->result != (r->only_looks ? TAIL_GAP : TAIL_DONE)) {
         if (!s->fence.code && answer->result == TAIL_ABSENT) s->state = LOST;
         note_failure(r, s, tail_call_why(&s->fence));
     } else if (!tail_start_is_genuine(&r->cipher, &answer->start)) {
@@ -139,7 +144,10 @@ static void step_fence(struct tail_reader *r, struct source *s)
     if (s->state != UNHEARD) return;
     if (!s->is_asked && r->now_ms >= s->again_ms) {
         s->is_asked = true;
-        begin_call(r, &s->fence, s, (struct tail_ask){.action = TAIL_FENCE});
+        /* A read beyond any end is answered with the same range, and changes nothing. */
+        begin_call(r, &s->fence, s,
+                   r->only_looks ? (struct tail_ask){.action = TAIL_READ, .position = TAIL_POSITION_MAX}
+                                 : (struct tail_ask){.action = TAIL_FENCE});
     }
     if (!s->is_asked || s->fence.code == DSDN_E_AGAIN) return;
     s->is_asked = false;

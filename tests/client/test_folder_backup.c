@@ -5,6 +5,7 @@
 #include "tests/support/folders_rig.h"
 #include "tests/support/skip.h"
 
+#include <sys/prctl.h>
 #include <sys/xattr.h>
 
 enum { OWNER = 1234, GROUP = 5678, DAY_MS = 86400000 };
@@ -162,6 +163,20 @@ static void a_running_database_keeps_its_last_copy(void **state)
     assert_false(close(reader) || close(writer));
 }
 
+static void a_tablespace_of_a_running_server_is_a_gap(void **state)
+{
+    (void)state;
+    put("in/ts/PG_17_202406281/5/16385", "whole");
+    put("in/other/PG_17_202406281/5/16385", "of a stopped server");
+    put("in/ts/PG_17_notes/a", "a");
+    assert_false(mkdir("pg_tblspc", 0700) || symlink("../in/ts", "pg_tblspc/16384"));
+    assert_int_equal(back_up("in"), 0);
+    assert_false(prctl(PR_SET_NAME, "postgres"));
+    const bool has_gap = back_up("in") == 1 && is_gap("in/ts/PG_17_202406281");
+    assert_false(prctl(PR_SET_NAME, "test"));
+    assert_true(has_gap);
+}
+
 static void write_checkpoint(void)
 {
     put("in/pg/base/1/new", "of a checkpoint");
@@ -250,6 +265,7 @@ int main(void)
         TEST(a_file_that_another_user_has_put_there_gains_no_privilege),
         TEST(an_older_file_wins_but_a_source_that_is_gone_does_not),
         TEST(a_running_database_keeps_its_last_copy),
+        TEST(a_tablespace_of_a_running_server_is_a_gap),
         TEST(nights_in_which_a_database_changes_do_not_displace_its_whole_copy),
         cmocka_unit_test(only_old_unlocked_backups_with_a_successor_expire),
     };

@@ -33,6 +33,15 @@ static void one_secret_stops_all_files(void **state)
                                              {"in/.aws/", "config"},
                                              {"in/notes.txt", KEY},
                                              {"in/chain.pem", "-----BEGIN CERTIFICATE-----\n" KEY},
+                                             {"in/server.crt", "-----BEGIN CERTIFICATE-----\n" KEY},
+                                             {"in/key.txt", "\xef\xbb\xbf\r\n" KEY},
+                                             {"in/key.bin", "\x30\x06\x02\x01\x01\x04\x01k"},
+                                             {"in/web1", "dsdn-server-1:web1:00:00"},
+                                             {"in/access.keys", "{\"token_key\": \"00\"}"},
+                                             {"in/.kube/config", "  user:\n    token: a"},
+                                             {"in/.config/rclone/rclone.conf", "secret_access_key = a"},
+                                             {"in/.restic-password", "a"},
+                                             {"in/.vault-token", "a"},
                                              {"in/.npmrc", "//example.org/:_authToken=a"},
                                              {"in/.htpasswd", "a:b"},
                                              {"in/.bash_history", "ls"},
@@ -68,13 +77,14 @@ static void no_other_file_is_dropped(void **state)
     put("in/.ssh/id_rsa.pub", "ssh-rsa A");
     put("in/.well-known/security.txt", "Contact: a");
     put("in/cert.pem", "-----BEGIN CERTIFICATE-----");
+    put("in/cert.der", "\x30\x05\x30\x03\x02\x01\x01");
     put("in/data.sql", "INSERT");
     put("in/manual.md", "A key begins with " KEY);
     put("in/style.css", "a {}");
     RIG_OK(up("in", "dsdn://site"));
     assert_string_equal(list("dsdn://site", true),
                         ".env.example .gitignore .npmrc .ssh/id_rsa.pub .well-known/security.txt "
-                        "cert.pem data.sql index.html manual.md style.css ");
+                        "cert.der cert.pem data.sql index.html manual.md style.css ");
 }
 
 static void write_key(void)

@@ -87,11 +87,15 @@ upload_in_parts() { # KEY FILE LEVEL
 # ---- the gateway and a node are lost at once ----
 
 upload_in_parts load/parts medium nodes
+ends 0 dsdn get dsdn://load/lock -o lock
 answered_at nodes load/first -X DELETE
 erase_under_load first 2
 "$run" kill 1
+refuses 6 'but lacks the last writes' dsdn sync dsdn://load stale
+says 'dsdn bucket take-over load' err
 launch --take-over
 has_all
+ends 0 dsdn sync dsdn://load stale
 ! s3 load/first -o out || fail "a deleted object has returned"
 "$run" again 1
 
