@@ -106,7 +106,7 @@ static void describe(struct dsdn_text *t, const struct services_report *r)
     dsdn_text_member_decimal(t, "node_limit", r->node_limit);
     dsdn_text_member_decimal(t, "data_limit", r->data_limit);
     client_describe_name(t, "synced", r->active < 0 ? NULL : synced_place_name(r->nodes[r->active].status.synced));
-    client_describe_bool(t, "awaits_owner", r->outdated >= 0);
+    client_describe_bool(t, "awaits_owner", r->awaits_owner);
     describe_loss(t, last_loss(r));
     client_describe_name(t, "rescued", *r->rescued_link ? r->rescued_link : NULL);
     dsdn_text_key(t, "nodes");
@@ -170,10 +170,10 @@ static int status(struct session *s, const struct deploy_options *options, struc
     print_details(&report);
     summarize_service_files(s, options, report.active >= 0);
     if (strcmp(report.state, "serving") == 0) return DSDN_OK;
-    if (report.outdated >= 0)
+    if (report.awaits_owner)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "%s is not serving: the node with its newest writes does not answer; wait for it, or give up the writes after %s with `dsdn service take-over %s`",
-                         report.deployment.name, KEPT_UNTIL(report.nodes[report.outdated].status.changes_ms), report.deployment.name);
+                         report.deployment.name, KEPT_UNTIL(report.kept_ms), report.deployment.name);
     if (report.is_down)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving: it is down; run `dsdn service renew %s`",
                          report.deployment.name, report.deployment.name);
@@ -474,7 +474,8 @@ static const struct cli_option service_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope service_scopes[] = {
-    {.options = "--days --on", .only_with = "renew start", .not_with = "--hourly --no-timer"},
+    {.options = "--days", .only_with = "renew start", .not_with = "--hourly --no-timer"},
+    {.options = "--on", .only_with = "renew start take-over", .not_with = "--hourly --no-timer"},
     {.options = "--hourly", .only_with = "renew", .not_with = "--no-timer"},
     {.options = "--no-timer", .only_with = "renew"},
     {.options = "--output", .only_with = "download"},

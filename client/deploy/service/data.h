@@ -75,6 +75,12 @@ int owned_read_seal(struct owned_data *d, const struct owned_seal *seal, owned_r
 int owned_read_sealed_running(struct owned_data *d, const struct owned_seal *seal,
                               struct service_description **running, struct dsdn_error *error);
 
+/* ---- take_over.c ---- */
+
+/* For a service that no node runs; `awaits` gives one that has just stopped some seconds to show in the log.
+ * INCOMPLETE: the last save may lack confirmed writes after *saved_ms, which only a silent node has. */
+int owned_check_writes_saved(struct owned *s, bool awaits, uint64_t *saved_ms, struct dsdn_error *error);
+
 /* ---- rekey.c ---- */
 
 /* owned_change_key locks out the nodes that have left, if there are any. */

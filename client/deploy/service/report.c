@@ -1,6 +1,7 @@
 /* report.c: how a service and its data stand. */
 #include "client/deploy/service/contact.h"
 
+#include "client/deploy/service/data.h"
 #include "client/folders/address.h"
 
 #include <sys/param.h>
@@ -65,12 +66,11 @@ void owned_warn_of_data(const struct owned *s, const struct service_status *acti
 }
 
 /* A node gets a service from its owner or from the other node, so the successors of two lost nodes stay idle. */
-static bool is_down(const struct services_report *r)
+static bool has_node(const struct services_report *r)
 {
-    const uint32_t cnt = r->deployment.service.place_cnt;
-    for (uint32_t i = 0; i < cnt; i++)
-        if (r->nodes[i].answers && r->nodes[i].status.probe.role != SERVICE_ENDED) return false;
-    return cnt && r->ends_ms;
+    for (uint32_t i = 0; i < r->deployment.service.place_cnt; i++)
+        if (r->nodes[i].answers && r->nodes[i].status.probe.role != SERVICE_ENDED) return true;
+    return false;
 }
 
 static int describe_node(struct contact *c, const struct contact_answer *answer, struct services_node *node,
@@ -102,24 +102,35 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     if (r->active >= 0) owned_warn_of_data(s, &answers[r->active].status);
     if (r->active >= 0) owned_warn_of_moves(s, &answers[r->active].status);
     const struct contact_answer *outdated = contact_find_outdated(answers, s->listed.place_cnt);
-    r->outdated = outdated ? (int)(outdated - answers) : -1;
+    r->awaits_owner = outdated;
+    r->kept_ms = outdated ? outdated->status.changes_ms : 0;
     add_contracts(s, r);
     r->state = state_of(r);
     r->data_balance = owned_data_balance(s);
     r->node_limit = owned_renewals(s).limit;
     r->data_limit = owned_data_limit(s);
     r->is_being_changed = owned_is_being_changed(s);
-    r->is_down = !r->is_being_changed && is_down(r);
-    if (r->is_down)
-        agent_warn(s->client, TR(s->client, "warning: %s is down, because no node that has it answers, and its contracts are paid meanwhile; `dsdn service renew %s` starts it from the last save"),
-                   s->name, s->name);
-    else if (!r->is_being_changed)
-        owned_warn_of_key(s);
+    r->is_down = !r->is_being_changed && !has_node(r) && s->listed.place_cnt && r->ends_ms;
+    if (!r->is_down && !r->is_being_changed) owned_warn_of_key(s);
     if (!r->is_being_changed) owned_warn_of_operators(s);
     if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
     owned_write_link(s, r->data_link);
     if (owned_has_bucket(s, SERVICE_RESCUE_BUCKET)) write_link_of(s, SERVICE_RESCUE_BUCKET, r->rescued_link);
     r->data_ends_ms = owned_data_end(s);
+    return DSDN_OK;
+}
+
+/* A lease that cannot be read leaves the rest of the report true. */
+static int find_lost_writes(struct owned *s, struct services_report *r, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!r->deployed || r->is_being_changed || has_node(r)) return DSDN_OK;
+    const int rc = owned_check_writes_saved(s, !s->listed.place_cnt, &r->kept_ms, &why);
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    r->awaits_owner = rc == DSDN_E_INCOMPLETE;
+    if (r->is_down && !r->awaits_owner)
+        agent_warn(s->client, TR(s->client, "warning: %s is down, because no node that has it answers, and its contracts are paid meanwhile; `dsdn service renew %s` starts it from the last save"),
+                   s->name, s->name);
     return DSDN_OK;
 }
 
@@ -131,7 +142,8 @@ int services_report(struct dsdn *client, const struct deploy_options *options, s
     int rc = owned_open(&s, client, options, false, error);
     if (rc) return owned_close(&s, rc);
     rc = contact_open(&contact, &s, error);
-    return owned_close(&s, contact_close(&contact, rc ? rc : gather(&contact, report, error)));
+    rc = contact_close(&contact, rc ? rc : gather(&contact, report, error));
+    return owned_close(&s, rc ? rc : find_lost_writes(&s, report, error));
 }
 
 /* ---- /data ---- */
@@ -196,5 +208,7 @@ int services_save(struct dsdn *client, const struct deploy_options *options, cha
     if (rc) return owned_close(&s, rc);
     owned_write_link(&s, link);
     rc = contact_open(&contact, &s, error);
-    return owned_close(&s, contact_close(&contact, rc ? rc : prepare_download(&contact, error)));
+    rc = contact_close(&contact, rc ? rc : prepare_download(&contact, error));
+    if (!rc && !s.listed.place_cnt) rc = owned_check_writes_saved(&s, true, &(uint64_t){0}, error);
+    return owned_close(&s, rc);
 }

@@ -32,7 +32,8 @@ struct services_report {
     } nodes[SERVICE_NODES_MAX];
     bool is_being_changed;   /* by another command of this home */
     bool is_down;            /* it should run, but no node that answers has it */
-    int outdated;            /* the node that `service take-over` would start it on; -1: it needs none */
+    bool awaits_owner;       /* only a silent node has its newest writes ... */
+    uint64_t kept_ms;        /* ... which are those after this time of day */
     int active;              /* an index of those, or -1 */
     uint64_t ends_ms, price; /* of all contracts, in base units for an hour */
     uint32_t memory_mb;

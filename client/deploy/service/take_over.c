@@ -2,6 +2,7 @@
 #include "client/deploy/service/contact.h"
 
 #include "client/deploy/service/data.h"
+#include "sinks/service/hold.h"
 
 const struct contact_answer *contact_find_outdated(const struct contact_answer *answers, uint32_t cnt)
 {
@@ -35,6 +36,29 @@ int contact_settle_outdated(struct contact *c, const struct contact_answer *answ
     return rc ? rc : contact_ask(c, SERVICE_TAKE_OVER, (struct dsdn_view){NULL, 0}, &answer, 1, error);
 }
 
+static bool lacks_writes(const struct service_lease *lease)
+{
+    return hold_is_outdated(lease->synced, true, 0);
+}
+
+int owned_check_writes_saved(struct owned *s, bool awaits, uint64_t *saved_ms, struct dsdn_error *error)
+{
+    struct service_lease_state state = {};
+    struct service_lease *lease = &state.published;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct owned_data d;
+    int rc = owned_data_open(&d, s, false, &why);
+    if (!rc && d.bucket) CLIENT_SPACE_AWAIT(rc, d.space, &why, service_lease_read(d.bucket, &state, &why));
+    if (!rc && awaits && lacks_writes(lease)) rc = owned_data_await_release(&d, d.bucket, lease, &why);
+    *saved_ms = lease->saved_ms;
+    if (owned_data_close(&d, rc) == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (rc) return dsdn_fail(error, DSDN_E_IO, "the state of /data cannot be read: %.250s", why.message);
+    if (!lacks_writes(lease)) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE, "only node %s has what %s has written after %s, and it does not answer",
+        OWNED_NODE(lease->holder), s->name, *saved_ms ? OWNED_DATE(s, *saved_ms) : "its first start");
+}
+
 /* NOT_FOUND: no node that answers has the service. */
 static int take_over(struct contact *c, struct dsdn_error *error)
 {
@@ -48,6 +72,11 @@ static int take_over(struct contact *c, struct dsdn_error *error)
     if (active >= 0)
         return dsdn_fail(error, DSDN_E_USAGE, "node %s runs %s, so nothing has to be given up",
                          OWNED_NODE(answers[active].node), s->name);
+    if (s->options.privacy)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "a node of %s answers, and takes it over if you leave out --on; `dsdn service renew %s --on` moves it afterwards",
+            s->name, s->name);
     rc = contact_find_active(c, answers, error);
     for (const uint64_t end = clock_ticks() + s->client->timeout_ms + 1000 * s->version.start_s;
          !rc && answers->status.probe.role != SERVICE_SERVING;) {

@@ -297,12 +297,24 @@ static int stop(struct owned *s, void *unused, struct dsdn_error *error)
     return rc ? rc : tell_data_end(s, error);
 }
 
+/* Without its contract, a node that returns may delete the disk. */
+static int check_idle_stop(struct owned *s, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint64_t saved_ms;
+    const int rc = owned_check_writes_saved(s, true, &saved_ms, &why);
+    if (!rc || rc == DSDN_E_INTERRUPTED) return rc ? client_fail(error, &why) : DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%.250s.  `dsdn service stop %s --force` stops it anyway", why.message,
+                     s->name);
+}
+
 /* Once the server has stopped, `dsdn exec` can no longer remove what keeps /data from being saved.  That
  * may have come after the last save, so only a new one shows it. */
 static int prepare_stop(struct owned *s, const struct condition *c, bool forced, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     if ((!forced || c->serves) && owned_check_stop(s, &why)) return client_fail(error, &why);
+    if (!forced && s->listed.place_cnt && dsdn_zero32(c->active)) return check_idle_stop(s, error);
     if (c->is_busy || c->is_unsaved) (void)owned_fund_data(s, &why); /* for the last save */
     int rc = c->serves && !forced ? owned_save(s, &why) : DSDN_OK;
     if (rc != DSDN_E_IO) return rc ? client_fail(error, &why) : DSDN_OK;
