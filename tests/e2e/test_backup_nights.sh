@@ -73,7 +73,8 @@ trade 50
 night() { dsdn backup --plan web --home later >out 2>err; }
 await night || fail "no night succeeds after the loss: $(<err)" # the log must show it first
 says "dsdn://web.dsdn-spare-1 has the snapshot" out
-ends 0 dsdn backup --check web --home laptop
+refuses 6 "has met damaged copies" dsdn backup --check web --home laptop # those of the first bucket
+says "restored 3 files as a sample" err
 restores
 restores --before now
 
