@@ -87,6 +87,15 @@ static void no_other_file_is_dropped(void **state)
                         "cert.der cert.pem data.sql index.html manual.md style.css ");
 }
 
+static void a_link_does_not_hide_the_folder_of_a_file(void **state)
+{
+    (void)state;
+    put("home/.aws/sso/cache/session", "a token");
+    assert_false(symlink("home/.aws/sso/cache/session", "notes.txt") || symlink("home/.aws/sso", "assets"));
+    assert_refused(up("notes.txt", "dsdn://site/notes.txt"), "/home/.aws/");
+    assert_refused(up("assets/", "dsdn://site"), "/home/.aws/");
+}
+
 static void write_key(void)
 {
     put("in/notes.txt", KEY);
@@ -168,6 +177,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(one_secret_stops_all_files),
         TEST(no_other_file_is_dropped),
+        TEST(a_link_does_not_hide_the_folder_of_a_file),
         TEST(a_file_that_changes_after_the_check_is_checked_again),
         TEST(a_stream_is_searched_across_its_pieces),
         TEST(a_car_file_shows_its_names_and_blocks),

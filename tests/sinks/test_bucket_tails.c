@@ -180,6 +180,26 @@ static void a_fenced_gateway_confirms_nothing(void **state)
     rig_expect(side_start(2)->bucket, "key", NULL);
 }
 
+/* The request that waits for the write outlasts both takeovers. */
+static void a_write_behind_a_fence_stays_unconfirmed_when_the_bucket_comes_back(void **state)
+{
+    (void)state;
+    struct side *a = start_gateway(0), *b = side_start(1);
+    assert_int_equal(put(a, "key", "old"), BUCKET_NODES);
+    a->writer->held_back = b->writer->held_back = true;
+    RIG_OK(try_take_over(b));
+    const uint64_t late = rig_put(a->bucket, "key", "late");
+    b->writer->held_back = false;
+    side_flush(b);
+    a->writer->held_back = false;
+    rig_turns(30);
+    RIG_OK(try_take_over(a));
+    side_flush(a);
+    for (enum bucket_level level = BUCKET_NODES; level <= BUCKET_SEALED; level++)
+        expect_fenced(a, late, level);
+    put(a, "key", "new");
+}
+
 /* Its commit has some of the tail, and lands after the tail has been read. */
 static void a_write_is_applied_once_if_both_commit_it(void **state)
 {
@@ -274,6 +294,32 @@ static void a_dead_node_is_replaced_without_a_gap(void **state)
     }
 }
 
+/* The commit that names the new tail may land at any moment, and a successor then reads only that one. */
+static void a_write_waits_for_both_tails_while_one_replaces_the_other(void **state)
+{
+    (void)state;
+    enum bucket_level level;
+    fake_tails_free(rig.tails);
+    rig.tails = fake_tails_new(2 * TAIL_NODES);
+    for (int i = 0; i < TAIL_NODES; i++) rig.tails->nodes[i].is_down = true;
+    struct side *a = start_gateway(0);
+    const struct tail_place old = place_of(a);
+    for (int i = 0; i < TAIL_NODES; i++) rig.tails->nodes[i].is_down = false;
+    a->writer->held_back = true;
+    destroy_node(old.nodes[0]);
+    assert_int_equal(put(a, "key", "one"), BUCKET_NODES);
+    rig_step();
+    const struct tail_place new = place_of(a);
+    for (int i = 0; i < TAIL_NODES; i++) assert_in_range(new.nodes[i][0], 1, TAIL_NODES);
+
+    for (int i = 0; i < TAIL_NODES; i++) rig.tails->nodes[i].is_silent = true;
+    const uint64_t serial = rig_put(a->bucket, "key", "two");
+    for (int step = 0; step < 5; step++, rig_step())
+        assert_int_equal(try_confirm(a, serial, CONFIRM_ONE, &level), DSDN_E_AGAIN);
+    for (int i = 0; i < TAIL_NODES; i++) rig.tails->nodes[i].is_silent = false;
+    assert_int_equal(confirm(a, serial, CONFIRM_ONE), BUCKET_NODES);
+}
+
 static void a_large_object_is_sent_once_and_holds_up_no_small_one(void **state)
 {
     (void)state;
@@ -358,11 +404,13 @@ int main(void)
         TEST(a_version_keeps_its_id),
         TEST(a_takeover_is_refused_without_two_nodes),
         TEST(a_fenced_gateway_confirms_nothing),
+        TEST(a_write_behind_a_fence_stays_unconfirmed_when_the_bucket_comes_back),
         TEST(a_write_is_applied_once_if_both_commit_it),
         TEST(a_takeover_loses_against_a_tail_that_it_has_not_read),
         TEST(nothing_is_confirmed_from_a_tail_that_the_log_does_not_name),
         TEST(writes_wait_for_the_log_while_too_few_nodes_answer),
         TEST(a_dead_node_is_replaced_without_a_gap),
+        TEST(a_write_waits_for_both_tails_while_one_replaces_the_other),
         TEST(a_large_object_is_sent_once_and_holds_up_no_small_one),
         TEST(a_gateway_recovers_what_its_own_spool_has_lost),
         TEST(an_old_tail_does_not_overtake_a_write_of_an_outage),

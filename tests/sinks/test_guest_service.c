@@ -652,6 +652,25 @@ static void responses_and_calls_wait_too(void **state)
     mux_close(gate);
 }
 
+/* The host's answer is about a patch that may lack the second sync. */
+static void an_answer_releases_nothing_that_follows_a_later_sync(void **state)
+{
+    (void)state;
+    struct mux_stream *gate = open_gate("do" FOREVER);
+    struct mux_stream *first = begin("do open /data/a sync 0 say one" FOREVER, false);
+    expect_held(gate, first);
+    struct mux_stream *second = begin("do open /data/b sync 0 say two open /data/said", false);
+    for (int tries = 0; !strstr(save(RECORD(WAITING), true), " said:"); tries++) assert_true(tries < 10000);
+    tell(gate, RECORD(END), "", 0);
+    await(first, "one;");
+    save(RECORD(WAITING), true);
+    assert_false(mux_peek(second, NULL));
+    expect_held(gate, second);
+    assert_string_equal(finish_through(gate, second), "two;[exit 0]");
+    mux_close(first);
+    mux_close(gate);
+}
+
 static void a_guest_without_a_disk_has_no_gate(void **state)
 {
     (void)state;
@@ -685,6 +704,7 @@ int main(void)
         cmocka_unit_test(a_guest_without_a_disk_has_no_gate),
         ON_DISK(output_after_any_kind_of_sync_waits_for_the_host),
         ON_DISK(responses_and_calls_wait_too),
+        ON_DISK(an_answer_releases_nothing_that_follows_a_later_sync),
         ON_DISK(writes_through_a_mapping_are_saved),
         ON_DISK(a_save_shows_one_moment),
         ON_DISK(a_restore_stays_in_data),

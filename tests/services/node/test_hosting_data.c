@@ -215,6 +215,22 @@ static void a_node_that_has_lost_synced_writes_starts_only_at_the_owners_command
     assert_true(status().loss.term);
 }
 
+/* The disk may have a sync that the standby lacks, and the program may confirm that without another. */
+static void output_after_a_crash_waits_although_the_program_does_not_sync_again(void **unused)
+{
+    (void)unused;
+    memcpy(t.header.places[t.header.place_cnt++].node, key_bytes(&chain, OTHER), 32); /* it never answers */
+    serve("one", "");
+    struct service_lease_change change = hosted_lease_change(service());
+    change.lease.synced = (struct service_synced){SYNCED_ON_STANDBY, 1};
+    assert_int_equal(hosted_lease_write(service(), &change, NULL), 0);
+    AWAIT(service()->data.lease.published.synced.place == SYNCED_ON_STANDBY);
+    crash_with("1st");
+    t.log_position = service()->output.end;
+    AWAIT(has_printed("1st"));
+    assert_int_equal(service()->data.lease.published.synced.place, SYNCED_ON_HOLDER);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +241,7 @@ int main(int argc, char **argv)
         TEST(what_only_the_disk_has_survives_crashes_a_bad_version_and_a_stop),
         TEST(a_disk_without_a_stamp_or_of_another_term_is_not_used),
         TEST(a_node_that_has_lost_synced_writes_starts_only_at_the_owners_command),
+        TEST(output_after_a_crash_waits_although_the_program_does_not_sync_again),
         TEST(the_data_of_a_version_is_kept_once_it_takes_visitors),
     };
     if (argc == 3 && strcmp(argv[2], IMAGE_TASK_ARGUMENT) == 0) return perform_task();
