@@ -5,6 +5,7 @@
 #ifndef DSDN_SINKS_BUCKETS_TAILS_LOOK_H
 #define DSDN_SINKS_BUCKETS_TAILS_LOOK_H
 
+#include "log/json.h"
 #include "sinks/buckets/space.h"
 
 /* Starts zeroed. */
