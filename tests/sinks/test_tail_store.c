@@ -74,8 +74,11 @@ static void work(void)
 
 static struct tail_request request(uint8_t owner, uint8_t id, enum tail_action action)
 {
-    return (struct tail_request){
-        .owner = {owner}, .has_lease = has_lease, .ask = {action, {id}}, .room = room, .done = count_answer};
+    return (struct tail_request){.owner = {owner},
+                                 .has_lease = has_lease,
+                                 .ask = {.action = action, .id = {id}},
+                                 .room = room,
+                                 .done = count_answer};
 }
 
 static struct tail_request appending(uint8_t id, uint64_t start, uint64_t position, size_t len)

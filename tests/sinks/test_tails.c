@@ -438,7 +438,7 @@ static uint64_t stir(uint64_t *seed, uint64_t trimmed)
     }
     if (choice == 13) fake_tails_restart(net, node, false);
     if (choice == 14 || choice == 15)
-        ((struct fake_tail_owner *)network)->cut_off = choice == 14 ? 1 << node : 0;
+        ((struct fake_tail_owner *)network)->cut_off = (uint8_t)(choice == 14 ? 1 << node : 0);
     for (int i = 0; i < 3; i++) fake_tails_step(net, seed);
     tail_writer_step(writer, net->now_ms += 10);
     return trimmed;
