@@ -92,7 +92,7 @@ outdate_standby() { # it is the only node that runs, and lacks confirmed rows
     await awaits_owner || fail "the outdated standby does not say so"
     refuses 6 'dsdn service take-over ledger' dsdn service status ledger
     refuses 6 'dsdn service take-over ledger' dsdn service renew ledger
-    refuses 6 'dsdn service stop ledger --force' dsdn service stop ledger
+    refuses 6 'dsdn service take-over ledger' dsdn service stop ledger
     refuses 1 'gives up all that ledger has written after 2' dsdn service take-over ledger
     has_role "$standby" standby || fail "an older copy has started: $(<status)"
 }
