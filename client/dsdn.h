@@ -321,9 +321,11 @@ struct dsdn_run_options {
     uint64_t start_s; /* where the program's clock starts, in seconds since 1970; default 2026-01-01 */
     size_t reserve_mb; /* of the program's 64 MiB, for /tmp and the names of files; default 4 */
     bool allow_secrets; /* submit also what the check for secrets would refuse (docs/reference/deploy.md#secrets) */
+    bool is_public;     /* anybody may read the program, all that it gets, and its result */
 };
 
-/* dsdn_run_workload uploads the files and returns once the workload is in the log.  If it fails and `workload` is not all zeros,
+/* dsdn_run_workload uploads the files and returns once the workload is in the log.  It makes only public runs, so it fails with
+ * USAGE without `is_public`; the SDK (dsdn_sdk.h) also has private and local ones.  If it fails and `workload` is not all zeros,
  * the workload was submitted and may still run. */
 int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error);
 

@@ -57,8 +57,12 @@ static int command_multiply(void *options, const struct cli_arguments *arguments
 
 /* ---- the command line ---- */
 
+static const struct cli_option multiply_options[] = {
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), .doc = "have a node compute it, and let anybody read the matrices and the product"},
+    {.name = NULL}};
+
 static const struct cli_scope multiply_scopes[] = {
-    {.options = "--fee --no-wait --copies --days --auction --contract --refute --gas-price",
+    {.options = "--fee --no-wait --copies --days --auction --contract --refute --gas-price --public",
      .not_with = "--local"},
     {.options = "--output --refute", .not_with = "--no-wait"},
     {.options = NULL}};
@@ -73,7 +77,7 @@ const struct cli_command multiply_command = {
     .doc = "Has a node multiply two matrices, and checks the product.  A and B are NumPy .npy files, or text with a row on each line.  They\n"
            "have up to 4096 rows and columns of whole numbers from -128 to 127, and become public.  The product is text, or what the name\n"
            "of FILE says: .npy or .csv.  With --no-wait it submits A times each B, and prints the workload IDs.",
-    .options = {workload_options, refute_option, copies_option, output_option, days_option, PAYMENT_OPTIONS,
+    .options = {multiply_options, workload_options, refute_option, copies_option, output_option, days_option, PAYMENT_OPTIONS,
                 NETWORK_OPTIONS},
     .scopes = multiply_scopes,
     .run = command_multiply,

@@ -70,7 +70,8 @@ struct options {
     const char *ingress; /* URL; NULL: a gateway on this machine */
     bool encrypt, yes, follow;
     bool json, dry_run, deletes, checksum, no_ignore, recursive, allow_empty, allow_secrets, keep_others;
-    bool is_public, force, quiet, all, long_form, local, no_wait;
+    struct cli_list on; /* who may read a private run */
+    bool is_public, is_private, force, quiet, all, long_form, local, no_wait;
 };
 
 #define AT(field) offsetof(struct options, field)

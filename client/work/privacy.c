@@ -35,6 +35,15 @@ static void list_node(char list[NODE_LIST_CAP], const uint8_t node[32])
 
 /* ---- the readers ---- */
 
+int client_privacy_choice(const struct dsdn *a, const struct privacy *p, struct consent *c,
+                          struct dsdn_error *error)
+{
+    *c = client_consent_read("");
+    const int rc = p->on_cnt ? client_consent_resolve(a, p->on, p->on_cnt, c, error) : DSDN_OK;
+    if (!rc) client_consent_add_answers(a, c);
+    return rc;
+}
+
 static bool accepts_any(const struct work_terms *terms)
 {
     const struct privacy *p = terms->privacy;

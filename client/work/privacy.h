@@ -29,6 +29,10 @@ struct privacy {
     uint64_t contract_price; /* base units; 0: one is reused */
 };
 
+/* The operators that the user has chosen, within a call.  USAGE, NOT_FOUND: a word of `on` names none. */
+int client_privacy_choice(const struct dsdn *a, const struct privacy *p, struct consent *c,
+                          struct dsdn_error *error);
+
 /* ---- the steps of a submission (run.c), in order and within a call ---- */
 
 /* Chooses the readers, gets consent, and prepares the job's files.  Nothing is paid or sent. */
