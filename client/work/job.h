@@ -5,6 +5,7 @@
 
 #include "client/work/layers.h"
 #include "client/work/terms.h"
+#include "client/work/trial.h"
 #include "client/work/work_account.h"
 
 #include "roles/tables.h"
@@ -47,6 +48,7 @@ struct job {
     struct dsdn_row_workload
         asks;     /* kind, steps_max, cpu, memory_mb and replicas, as the log will have them */
     bool used_up; /* it was tried, and did not end within its steps */
+    struct job_trial trial;
 };
 
 /* client_job_load reads the files, and refuses options that mean nothing to such a program.  FORMAT, MALFORMED,
@@ -87,6 +89,10 @@ int client_job_find_layers(struct job *j, struct dsdn *a, struct dsdn_error *err
 int client_job_store_layers(struct job *j, struct dsdn *a, struct dsdn_error *error);
 
 /* ---- any job ---- */
+
+/* client_job_identity is equal for jobs with the same program, input and store.  It leaves out a fresh seed and time, and where
+ * layers are stored.  Call it before a private run seals the parts. */
+void client_job_identity(const struct job *j, uint8_t hash[32]);
 
 /* client_job_upload_options are those of one part. */
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part);
