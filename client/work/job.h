@@ -107,8 +107,12 @@ const char *client_job_trapped_in(const struct job *j, const struct dsdn_wasm_im
 
 /* client_job_try runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it
  * took: it takes as many on every machine, and by them the log chooses a node and says how long that has.  It warns
- * if a WASI program traps, since only this machine has the names of its functions. */
+ * if a WASI program traps, since only this machine has the names of its functions.  It sets j->trial. */
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
+
+/* client_job_need_second_node is for a module whose result no trial on this machine will check.  It then runs on two nodes, unless
+ * its options name a number, as those of an auction or a contract always do. */
+void client_job_need_second_node(struct job *j);
 
 /* client_job_count_file_calls runs a WASI program once more, after client_job_try.  NOT_FOUND: it is a bare module, or was given
  * already linked. */
