@@ -90,10 +90,6 @@ int client_job_store_layers(struct job *j, struct dsdn *a, struct dsdn_error *er
 
 /* ---- any job ---- */
 
-/* client_job_identity is equal for jobs with the same program, input and store.  It leaves out a fresh seed and time, and where
- * layers are stored.  Call it before a private run seals the parts. */
-void client_job_identity(const struct job *j, uint8_t hash[32]);
-
 /* client_job_upload_options are those of one part. */
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part);
 

@@ -41,6 +41,7 @@ static int keep_ending(struct job *j, struct dsdn_error *error)
     struct dsdn_view store;
     int rc = dsdn_workload_run(&j->workload, &answer, &store, error);
     if (rc) return rc;
+    memcpy(j->trial.hashes.input, j->ids.input_hash, 32);
     dsdn_answer_output_hash(&answer, j->trial.hashes.output);
     dsdn_workload_hash(store, j->trial.hashes.store);
     j->trial.finished = true;

@@ -2,7 +2,10 @@
  *
  * WebAssembly ends in the same way everywhere, so a trial that has finished knows the true result.  Its
  * hashes are stored in the home before the workload is submitted, because the result may be fetched by a
- * later process.  A workload whose trial has not finished gets a second node instead (job.h). */
+ * later process.  A workload whose trial has not finished gets a second node instead (job.h).
+ *
+ * A repeated command may submit a workload of the same name with another seed, and either submission may win.
+ * So a record has all trials of that name, and the input in the log selects one. */
 #ifndef DSDN_CLIENT_TRIAL_H
 #define DSDN_CLIENT_TRIAL_H
 
@@ -16,7 +19,8 @@ struct dsdn_state;
 struct job_trial {
     bool finished;
     struct trial_hashes {
-        uint8_t output[32], store[32]; /* as output_hash and state_root_after of ExecutionCommitted */
+        uint8_t input[32], output[32],
+            store[32]; /* as input_hash, output_hash and state_root_after in the log */
     } hashes;
 };
 
