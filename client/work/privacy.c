@@ -205,7 +205,10 @@ int client_privacy_plan(struct dsdn *a, struct job *j, struct work_terms *terms,
     char list[NODE_LIST_CAP] = "";
     if (!j->image)
         return dsdn_fail(error, DSDN_E_USAGE, "a published model can run privately only if it is an image");
-    randombytes_buf(p->name, sizeof p->name);
+    if (terms->series)
+        memcpy(p->name, terms->series->name, sizeof p->name);
+    else
+        randombytes_buf(p->name, sizeof p->name);
     dsdn_work_key(a->key.public_key, p->name, p->workload);
     int rc = derive_secret(a, p->workload, p->secret, error);
     if (!rc) rc = choose_readers(a, j, terms, error);

@@ -22,6 +22,9 @@ struct privacy {
     /* Puts a question, whose positive answer the home remembers.  NULL if nobody can be asked: then `on` or a
      * contract counts as consent. */
     bool (*ask)(const char *question);
+    /* If it is set, no slot is used of a node for which it returns true. */
+    bool (*avoids)(void *self, const uint8_t node[32]);
+    void *self;
 
     struct draw_nodes readers;
     uint8_t name[32], workload[32], secret[32];

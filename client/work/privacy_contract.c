@@ -26,6 +26,7 @@ struct slot_search {
     const struct dsdn_row_workload *asks;
     const uint8_t *node; /* NULL: any */
     uint64_t needed_ms, hour_ms;
+    const struct privacy *privacy; /* whose `avoids` applies; NULL: the node is chosen already */
 };
 
 static struct slot_search search_for(const struct dsdn *a, const struct job *j, const uint8_t *node)
@@ -33,7 +34,7 @@ static struct slot_search search_for(const struct dsdn *a, const struct job *j, 
     uint64_t hour_ms = (uint64_t)DSDN_SETTING(follower_state(&a->follower), contract_hour_ms);
     uint64_t run_ms = j->asks.steps_max / 1000000 * (j->image->exact ? EXACT_FACTOR : 1);
     uint64_t setup_ms = hour_ms / SETUP_SHARE + DSDN_WORK_TRIES * client_job_transfer_ms(j, a);
-    return (struct slot_search){a, &j->asks, node, run_ms + setup_ms, hour_ms};
+    return (struct slot_search){a, &j->asks, node, run_ms + setup_ms, hour_ms, NULL};
 }
 
 /* NULL if the node would run it. */
@@ -54,7 +55,9 @@ static const char *obstacle(const struct slot_search *search, const uint8_t node
 
 static bool suits(const struct slot_search *search, const uint8_t node[32])
 {
-    return (!search->node || dsdn_equal32(node, search->node)) && !obstacle(search, node);
+    const struct privacy *p = search->privacy;
+    if ((search->node && !dsdn_equal32(node, search->node)) || obstacle(search, node)) return false;
+    return !p || !p->avoids || !p->avoids(p->self, node);
 }
 
 static const struct dsdn_row_contract *find_contract(const struct slot_search *search)
@@ -134,7 +137,8 @@ static int check_price(const struct dsdn *a, const struct job *j, uint64_t price
 int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const uint8_t *node,
                                  struct privacy *p, struct dsdn_error *error)
 {
-    const struct slot_search search = search_for(a, j, node);
+    struct slot_search search = search_for(a, j, node);
+    search.privacy = p;
     const struct dsdn_row_contract *k = find_contract(&search);
     const struct dsdn_row_quote *offer = k ? NULL : find_offer(&search);
     if (!k && !offer) return fail_without_slot(&search, error);

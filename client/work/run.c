@@ -78,6 +78,7 @@ static int confirm(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_
     if (!rc && exceeds_ceiling(r, fee))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the run and its files may cost %s tokens, and max_cost is %s; nothing was paid for the run",
                          cli_tokens_text(cost_of(r, fee), cost), cli_tokens_text(r->terms.ceiling, ceiling));
+    if (!rc && r->terms.series) rc = r->terms.series->approve(r->terms.series->self, &r->job, &r->bill, fee, error);
     return rc ? rc : client_job_confirm(a, fee, &r->bill, error);
 }
 
@@ -207,6 +208,8 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     uint64_t now = agent_now(a);
     if (r->terms.privacy)
         memcpy(name, r->terms.privacy->name, 32);
+    else if (r->terms.series)
+        memcpy(name, r->terms.series->name, 32);
     else
         name_of(r, a, name);
     for (int i = 0; i < 3; i++)
