@@ -4,6 +4,7 @@
 #include "client/explain.h"
 #include "client/folders/folders.h"
 #include "client/work/draw.h"
+#include "client/work/trial.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
 #include "roles/storage/chunk.h"
@@ -321,7 +322,9 @@ bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, co
     client_describe_id(t, "program_hash", w->program);
     if (execution != DSDN_NO_ROW) put_execution(t, s, w, dsdn_execution_at(s, execution), node_cnt);
     if (w->state > DSDN_WORK_DONE) dsdn_text_member_string(t, "reason", report_workload_reason(NULL, s, w));
-    if (client_draw_confirm(client->options.home, s, workload, NULL) == DSDN_E_PROOF) client_describe_bool(t, "unconfirmed", true);
+    if (client_draw_confirm(client->options.home, s, workload, NULL) == DSDN_E_PROOF ||
+        client_trial_compare(client->options.home, s, workload, NULL) == DSDN_E_PROOF)
+        client_describe_bool(t, "unconfirmed", true);
     return true;
 }
 

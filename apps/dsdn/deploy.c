@@ -7,6 +7,7 @@
 #include "apps/dsdn/privacy.h"
 #include "client/deploy/service/service.h"
 #include "client/key_backup.h"
+#include "sinks/exec/wasi/envelope.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -339,7 +340,8 @@ static int command_open(void *options, const struct cli_arguments *arguments, st
     struct session s;
     int rc = session_open(&s, o, error);
     const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
-    return session_close(&s, rc ? rc : deploy_serve(s.client, &deploy, (uint16_t)own.port, on_ready, error));
+    const struct deploy_serving how = {(uint16_t)own.port, o->wasi.seed, o->wasi.start_s};
+    return session_close(&s, rc ? rc : deploy_serve(s.client, &deploy, &how, on_ready, error));
 }
 
 /* ---- the command line ---- */
@@ -372,6 +374,9 @@ static const struct cli_option node_options[] = {
 static const struct cli_option open_options[] = {
     {"port", 0, CLI_SMALL, "N", CLI_OWN(own, port), 1, 65535,
      .doc = "port on the loopback interface (default: a free one)"},
+    {"seed", 0, CLI_TEXT, "TEXT", AT(wasi.seed), .doc = "the seed of the handler's random bytes, for tests (default: a fresh one for each request)"},
+    {"time", 0, CLI_NUMBER, "SECONDS", AT(wasi.start_s), 1, DSDN_WASI_START_S_MAX,
+     .doc = "where the handler's clock starts, in seconds since 1970 (default: the time of the request)"},
     {.name = NULL}};
 
 static const struct cli_option exec_options[] = {

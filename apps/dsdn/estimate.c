@@ -172,7 +172,10 @@ static int tell_steps(struct job *j, struct dsdn_error *error)
     bool slow = clock_ticks() - begun > JOB_TRY_MS / 2;
     tell_resources(j->workload.run);
     if ((rc = tell_file_calls(j, error))) return rc;
-    if (steps < allowed && (steps > DSDN_WORK_LIGHT_STEPS || slow))
+    if (steps <= DSDN_WORK_LIGHT_STEPS && !slow) return DSDN_OK;
+    (void)client_job_need_second_node(j); /* the bill shows it */
+    if (j->unlinked.bytes.len && !(j->options.seed && j->options.start_s)) steps += steps / 4; /* the run gets another seed and time */
+    if (steps < allowed)
         say_line(spoken("             pass --steps %llu: `dsdn run` measures only briefly, and may otherwise reserve %llu"), steps, allowed);
     return DSDN_OK;
 }

@@ -142,10 +142,15 @@ int deploy_logs(struct dsdn *client, const struct deploy_options *options, struc
 int deploy_tail_next(struct deploy_tail *tail, uint8_t **log, size_t *len, struct dsdn_error *error);
 void deploy_tail_close(struct deploy_tail *tail);
 
-/* deploy_serve serves a site and its handler on the loopback interface until the client's `cancelled` returns true.  Port 0: a free one.
+struct deploy_serving {
+    uint16_t port;    /* 0: a free one */
+    const char *seed; /* of every run of the handler, and where its clock starts; NULL and 0: fresh ones */
+    uint64_t start_s;
+};
+/* deploy_serve serves a site and its handler on the loopback interface until the client's `cancelled` returns true.
  * `ready` gets the URL, which is a secret.  The handler's lines are notices. */
-int deploy_serve(struct dsdn *client, const struct deploy_options *options, uint16_t port, void (*ready)(void *self, const char *url),
-                 struct dsdn_error *error);
+int deploy_serve(struct dsdn *client, const struct deploy_options *options, const struct deploy_serving *how,
+                 void (*ready)(void *self, const char *url), struct dsdn_error *error);
 
 /* deploy_describe writes the members of a deployment into an open JSON object. */
 void deploy_describe(const struct deployment *deployment, struct dsdn_text *t);

@@ -61,6 +61,8 @@ void client_job_close(struct job *j);
 int client_job_link(struct job *j, struct dsdn_error *error);
 /* client_job_pack is its part that makes the last two. */
 int client_job_pack(struct job *j, struct dsdn_error *error);
+/* client_job_hash_given_input hashes the input without the seed and the time that client_job_pack has drawn for it. */
+void client_job_hash_given_input(const struct job *j, uint8_t hash[32]);
 /* client_job_initialize is the step that makes a bare module call the initializers that it exports. */
 int client_job_initialize(struct job *j, struct dsdn_error *error);
 
@@ -107,8 +109,8 @@ const char *client_job_trapped_in(const struct job *j, const struct dsdn_wasm_im
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
 
 /* client_job_need_second_node is for a module whose result no trial on this machine will check.  It then runs on two nodes, unless
- * its options name a number, as those of an auction or a contract always do. */
-void client_job_need_second_node(struct job *j);
+ * its options name a number, as those of an auction or a contract always do.  Returns whether it does. */
+bool client_job_need_second_node(struct job *j);
 
 /* client_job_count_file_calls runs a WASI program once more, after client_job_try.  NOT_FOUND: it is a bare module, or was given
  * already linked. */

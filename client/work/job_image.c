@@ -41,11 +41,6 @@ static int limit_exact(struct job *j, struct dsdn_error *error)
     const struct dsdn_run_options *o = &j->options;
     if (o->processes > 1) return client_job_refuse_unused("--processes", "--fast", error);
     j->asks.cpu = 1;
-    if (!j->image->is_private && !o->seed && !o->start_s)
-        client_notice(
-            j->client, DSDN_NOTICE_INFO, "%s",
-            TR(j,
-               "in an exact run the clock and the random bytes are fixed; --time and --seed set them, and --fast has real ones"));
     if (o->steps && o->seconds)
         return dsdn_fail(error, DSDN_E_USAGE, "--steps and --seconds both limit an exact run; give only one");
     if (o->steps) j->asks.steps_max = o->steps * DSDN_WORK_INSTRUCTION_CYCLES;

@@ -61,9 +61,11 @@ int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error
     return now.status == DSDN_WASM_RUNNING ? DSDN_OK : keep_ending(j, error);
 }
 
-void client_job_need_second_node(struct job *j)
+bool client_job_need_second_node(struct job *j)
 {
-    if (!j->options.nodes) j->asks.replicas = 2;
+    if (j->options.nodes) return false;
+    j->asks.replicas = 2;
+    return true;
 }
 
 /* The adapter cannot count, because any change to it would change the hashes of all linked programs. */

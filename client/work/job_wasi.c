@@ -64,12 +64,28 @@ static int pack_input(struct job *j, const char *key_file, struct dsdn_error *er
                                   .self = j};
     uint8_t *envelope;
     size_t len;
-    int rc = DSDN_OK;
+    char seed[DSDN_WASI_FRESH_SEED_LEN + 1];
+    int rc = dsdn_wasi_call_refresh(&call, clock_time(), seed, error);
     for (size_t i = 0; i < o->folder_cnt && !rc; i++) rc = dsdn_wasi_folder_mount(&call, o->folders[i], key_file, error);
     if (!rc) rc = dsdn_wasi_envelope(&call, &envelope, &len, error);
     if (!rc) replace_part(&j->parts[JOB_INPUT], envelope, len);
     dsdn_wasi_files_free(&files);
     return rc;
+}
+
+void client_job_hash_given_input(const struct job *j, uint8_t hash[32])
+{
+    const struct dsdn_view input = j->parts[JOB_INPUT].bytes;
+    struct dsdn_wasi_envelope_header header = {.version = 0};
+    const size_t header_len = j->image || j->unlinked.bytes.len ? sizeof header : 0;
+    struct dsdn_sha256 all;
+    if (header_len) memcpy(&header, input.bytes, header_len);
+    if (!j->options.seed) memset(header.seed, 0, sizeof header.seed);
+    if (!j->options.start_s) header.start_ns = 0;
+    dsdn_sha256_init(&all);
+    dsdn_sha256_update(&all, &header, sizeof header);
+    if (input.len) dsdn_sha256_update(&all, input.bytes + header_len, input.len - header_len);
+    dsdn_sha256_final(&all, hash);
 }
 
 static int pack_store(struct job *j, const char *key_file, struct dsdn_error *error)

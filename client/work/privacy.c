@@ -152,12 +152,6 @@ static void replace_bytes(struct job_part *part, uint8_t *bytes, size_t len)
     part->bytes = (struct dsdn_view){bytes, len};
 }
 
-void client_privacy_seed(struct job *j)
-{
-    if (!j->options.seed && (j->image || j->unlinked.bytes.len))
-        randombytes_buf(j->parts[JOB_INPUT].owned + offsetof(struct dsdn_wasi_envelope_header, seed), 32);
-}
-
 static int make_room_for_header(struct job_part *input, struct dsdn_error *error)
 {
     uint8_t *bytes = calloc(1, DSDN_PRIVATE_HEADER + input->bytes.len);
@@ -189,7 +183,6 @@ static int prepare_files(const struct privacy *p, struct job *j, struct dsdn_err
     }
     j->readers = (const uint8_t *)p->readers.ids;
     j->reader_cnt = p->readers.cnt;
-    client_privacy_seed(j);
     int rc = make_room_for_header(&j->parts[JOB_INPUT], error);
     if (!rc) rc = seal_store(p, &j->parts[JOB_STORE], error);
     j->workload.input = j->parts[JOB_INPUT].bytes;

@@ -48,9 +48,6 @@ int client_privacy_contract(struct dsdn *a, const struct job *j, struct work_ter
 
 /* ---- for client_privacy_plan ---- */
 
-/* Gives the envelope that a job has made a random seed, unless the user chose one. */
-void client_privacy_seed(struct job *j);
-
 /* privacy_contract.c.  Sets the reader and the price.  `node` NULL: any node. */
 int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const uint8_t *node,
                                  struct privacy *p, struct dsdn_error *error);

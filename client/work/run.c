@@ -24,6 +24,7 @@ struct running {
     uint8_t objects[JOB_PARTS][32]; /* zeros: none */
     uint8_t owner[32];              /* of the objects */
     uint64_t fee;
+    uint64_t asked_steps; /* before a trial */
     struct job_bill bill;
     struct work_terms terms;
     struct dsdn_buffer model; /* its program */
@@ -175,18 +176,23 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 }
 
 /* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
- * workload.  The name selects the nodes of a redundant workload, so the secret key goes into it: nobody else can predict it. */
+ * workload.  Its seed and time differ, and with them what its trial finds, so the name has only what the user gave.
+ * The name selects the nodes of a redundant workload, so the secret key goes into it: nobody else can predict it. */
 static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[32])
 {
     const struct dsdn_row_workload *asks = &r->job.asks;
-    const uint64_t numbers[] = {agent_next(a, a->key.public_key), asks->steps_max, asks->cpu, asks->memory_mb, asks->replicas, r->fee};
+    const uint64_t numbers[] = {agent_next(a, a->key.public_key), r->asked_steps, asks->cpu, asks->memory_mb, asks->replicas,
+                                r->job.options.max_fee, r->terms.ceiling};
+    uint8_t parts[JOB_PARTS][32];
+    memcpy(parts, r->objects, sizeof parts);
+    client_job_hash_given_input(&r->job, parts[JOB_INPUT]);
     struct dsdn_sha256 all;
     dsdn_sha256_init(&all);
     dsdn_sha256_update(&all, "dsdn/workload-name", 18);
     dsdn_sha256_update(&all, a->key.secret, 32);
     dsdn_sha256_update(&all, a->key.public_key, 32);
     dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
-    dsdn_sha256_update(&all, r->objects, sizeof r->objects);
+    dsdn_sha256_update(&all, parts, sizeof parts);
     dsdn_sha256_update(&all, numbers, sizeof numbers);
     if (r->job.image) dsdn_sha256_update(&all, r->job.ids.program, 32);
     if (r->terms.auction) dsdn_sha256_update(&all, "auction", 7);
@@ -238,6 +244,7 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     memcpy(w.submitter, a->key.public_key, 32);
     dsdn_work_key(w.submitter, name, w.workload);
     int rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
+    if (!rc) rc = client_trial_record(a->options.home, s, w.workload, &r->job.trial, error);
     if (rc) return rc;
     memcpy(key, w.workload, 32);
     rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);
@@ -321,6 +328,12 @@ static int prepare_image(struct running *r, struct dsdn_error *error)
     return rc;
 }
 
+static void add_second_node(struct running *r, const struct dsdn *a)
+{
+    if (client_job_need_second_node(&r->job))
+        agent_info(a, "%s", TR(a, "no trial on this machine has given its result, so two nodes run it and must agree"));
+}
+
 static int run(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
 {
     struct dsdn_run_options o;
@@ -333,7 +346,9 @@ static int run(struct running *r, struct dsdn *client, const struct dsdn_run_opt
         rc = dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect: it applies only to scripts and images", r->terms.image_option);
     if (!rc && r->job.image) rc = prepare_image(r, error);
     r->fee = r->job.options.max_fee;
+    r->asked_steps = r->job.asks.steps_max;
     if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
+    if (!rc && r->job.asks.kind == DSDN_WORK_WASM && !r->job.trial.finished) add_second_node(r, client);
     if (r->terms.model) r->job.parts[JOB_PROGRAM].bytes.len = 0; /* its publisher stores it */
     if (!rc) rc = check(r, client, error);
     if (!rc) rc = agent_begin(client, AGENT_WRITES, error);

@@ -6,6 +6,7 @@
 #include "client/work/differing.h"
 #include "client/work/privacy.h"
 #include "client/work/product.h"
+#include "client/work/trial.h"
 #include "roles/dsdn.h"
 #include "roles/matrix/queries.h"
 #include "roles/wasm/machine.h"
@@ -144,6 +145,7 @@ static int await(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = client_workloads_wait(a, workload, &why);
+    if (!rc) rc = client_trial_compare(a->options.home, follower_state(&a->follower), workload, &why);
     if (!rc) return confirm(a, workload, doubt, error);
     if (rc != DSDN_E_INCOMPLETE || !differs(a, workload)) return client_fail(error, &why);
     *doubt = why;

@@ -120,6 +120,8 @@ int client_workloads_report(const struct dsdn *a, const struct report *r, const 
     client_describe_name(r->json, "input", *n.of[1] ? n.of[1] : NULL);
     if (client_draw_confirm(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
         report_line(r, "  %s", TR(r, "not confirmed: the nodes that agreed were not among the first of the draw"));
+    if (client_trial_compare(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
+        report_line(r, "  %s", TR(r, "false: the trial on this machine had another result"));
     return rc;
 }
 

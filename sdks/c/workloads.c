@@ -19,7 +19,7 @@ static int apply_priority(struct dsdn *client, const char *name, struct intent_s
     if (priority == INTENT_NORMAL) return DSDN_OK;
     *spec = intent_compile((struct intent){INTENT_BATCH, priority, INTENT_PUBLIC});
     int rc = deploy_schedule(client, spec, error);
-    if (priority == INTENT_LOW) spec->nodes = 0; /* a Linux program still needs two */
+    if (spec->nodes < 2) spec->nodes = 0; /* a program that no trial checks still needs two */
     return rc;
 }
 

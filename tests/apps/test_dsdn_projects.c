@@ -304,12 +304,13 @@ INSTEAD(int, deploy_tail_next, (struct deploy_tail * tail, uint8_t **log, size_t
 }
 
 INSTEAD(int, deploy_serve,
-        (struct dsdn * a, const struct deploy_options *o, uint16_t port, void (*ready)(void *, const char *),
-         ERROR))
+        (struct dsdn * a, const struct deploy_options *o, const struct deploy_serving *how,
+         void (*ready)(void *, const char *), ERROR))
 {
     (void)a;
     ready(o->self, "address");
-    TRACE("serving %s port=%u space=%u", o->name, port, o->space);
+    TRACE("serving %s port=%u space=%u", o->name, how->port, o->space);
+    if (how->seed) TRACE("seed=%s time=%u", how->seed, (unsigned)how->start_s);
     return scripted_result(why);
 }
 
@@ -341,6 +342,7 @@ static void deployments_are_reported(void **unused)
         {"TAIL=aalam logs site -f", 5,
          "again\nnew\nwarning: the gateway|!again\nwarning: the gateway|has them\nnew|!stored"},
         {"TAIL=lel logs site -f --json", 5, "{\"log\":\"new\\n\"}\n{\"log\":\"new\\n\"}|!may be missing"},
+        {"open site --seed s --time 5", 0, "seed=s time=5"},
         {"open site --port 7 --space 2 --json", 0, "\"url\":\"address\"|}\nserving site port=7 space=2"},
         {"why 1{64}", 2, "no object, workload"},
         {"why x", 2, "no file x"},

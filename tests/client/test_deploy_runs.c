@@ -483,7 +483,7 @@ static int browse(bool uses_old_host)
     browser.idle = eventfd(0, 0);
     browser.socket = socket(AF_INET, SOCK_STREAM, 0);
     memset(browser.reply, 0, sizeof browser.reply);
-    int rc = deploy_serve(&w.client, &w.options, browser.port, request_page, &rig.error);
+    int rc = deploy_serve(&w.client, &w.options, &(struct deploy_serving){.port = browser.port}, request_page, &rig.error);
     close(browser.idle);
     close(browser.socket);
     w.on_turn = NULL;

@@ -156,7 +156,7 @@ wait "${waiting[@]}"
 
 # ---- its node is killed in the middle of one
 echo 30000000 >many # about a second of work, for each of those who run it
-order() { number=$(dsdn run primes.wasm --input many --no-wait -q 2>err) || fail "a long one: $(cat err)"; }
+order() { number=$(dsdn run primes.wasm --input many --nodes 1 --no-wait -q 2>err) || fail "a long one: $(cat err)"; }
 order
 node=
 runs() {
@@ -244,10 +244,15 @@ watch() {
     DSDN_NODE_COMPUTE=0 DSDN_NODE_WATCH=1 "$run" again 4
 }
 watch
-dsdn run words.wasm --input text >out 2>err || fail "a false result: $(cat err)"
-[ "$(cat out)" = "2 words, 3 in all" ] || fail "nobody lied: $(cat out)"
+refuses 3 "is false: the trial on this machine had another output" dsdn run words.wasm --public --input text --store-after lost
+[ ! -s out ] && [ ! -e lost ] || fail "a false result was written: $(cat out)"
 number=$(sed -n 's/^workload //p' err)
-dsdn result "$number" -q --store-after lost >out 2>err
+refuses 3 "is false" dsdn result "$number"
+ends 0 dsdn status "$number"
+says "false: the trial on this machine had another result"
+ends 0 dsdn result "$number" --home beside # it has made no trial
+[ "$(cat out)" = "2 words, 3 in all" ] || fail "nobody lied: $(cat out)"
+dsdn result "$number" -q --home beside --store-after lost >out 2>err
 [ $? = 3 ] && [ ! -e lost ] && grep -q "the node's store is not the one" err || fail "a store that is gone: $(cat err)"
 names_liar() { liar=$(rows workload | jq -r --arg id "$number" 'select(.workload == $id and .state == 2) | .node') && [ -n "$liar" ]; }
 await names_liar || fail "the coordinator has no result: $(rows workload)"

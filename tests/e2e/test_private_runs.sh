@@ -110,11 +110,11 @@ until_says "its machine is not in this node's catalog" "$dev/node-$reader.log"
 link=-Wl,--stack-first,-z,stack-size=1048576
 succeeds clang --target=wasm32-wasi --sysroot=/usr $link -o probe.wasm "$root/tests/wasi/probe.c"
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib $link,--no-entry -o words.wasm "$root/docs/examples/guest/words.c"
-dsdn run probe.wasm --local --seed 1 --env "NOTE=$marker" -- world >expected
-ends 0 dsdn run probe.wasm --private --yes --seed 1 --env "NOTE=$marker" -- world
+dsdn run probe.wasm --local --seed 1 --time 5 --env "NOTE=$marker" -- world >expected
+ends 0 dsdn run probe.wasm --private --yes --seed 1 --time 5 --env "NOTE=$marker" -- world
 cmp -s out expected || fail "a private WASI program prints $(cat out)"
-ends 0 dsdn run probe.wasm --on any -- world
-! dsdn run probe.wasm --local -- world | cmp -s - out || fail "the random bytes of a private run are predictable"
+ends 0 dsdn run probe.wasm --on any --time 5 -- world
+! dsdn run probe.wasm --local --time 5 -- world | cmp -s - out || fail "the random bytes of a private run are predictable"
 on 0 "$reader" probe.wasm --data data -- append /data/old x
 holds '.details.workload.kind == "image"'
 on 6 "$reader" probe.wasm --data data -- crash /data/old

@@ -27,9 +27,10 @@ print("to the log", file=sys.stderr)
 END
 mkdir files && printf noted >files/note && printf fed >input
 probe=(probe.py --input input --dir files --env COLOR=red)
+fixed=(--seed same --time 1800000000)
 ends 0 dsdn image list --json
 holds '.details.bases == []'
-ends 0 dsdn run "${probe[@]}" -- one "two words"
+ends 0 dsdn run "${probe[@]}" "${fixed[@]}" -- one "two words"
 [ $failed = 0 ] || exit 1
 says "['one', 'two words'] fed red noted"
 for text in "publishing the base python" "this run is public" "ran on nodes" "(exact, public)" "to the log"; do says "$text" err; done
@@ -40,13 +41,22 @@ holds '.details | .kind == "image" and .mode == "exact" and .program == "probe.p
 count=$(jq .details.instructions out)
 ends 0 dsdn logs "$id"
 says "to the log"
-ends 0 dsdn run --local "${probe[@]}" -- one "two words"
+ends 0 dsdn run --local "${probe[@]}" "${fixed[@]}" -- one "two words"
 says "ran on this machine (exact, nothing uploaded): $count instructions" err
 cmp -s out first || fail "the local run differs"
 ends 0 dsdn init --home stranger --join "$(<"$dev/ticket")"
 ends 0 env XDG_CACHE_HOME="$work/cache" dsdn run --repeat "$id" --home stranger --json -o repeated
 holds ".details.matches and .details.steps == $count"
 cmp -s repeated first || fail "the repeated run differs"
+echo 'import os, time; print(int(time.time()), os.urandom(16).hex())' >fresh.py
+before=$(date +%s)
+ends 0 dsdn run fresh.py --public --json -o fresh
+read -r clock random <fresh
+((before <= clock && clock <= $(date +%s) + 10)) || fail "the clock of a script starts at $clock, and not at $before"
+ends 0 dsdn run --repeat "$(jq -r .details.workload.id out)"
+cmp -s out fresh || fail "the repeated run has another seed or time"
+ends 0 dsdn run fresh.py --local
+! grep -q "$random" out || fail "two runs of a script have the same random bytes"
 ends 0 dsdn init --home reader --join "$(<"$dev/ticket")"
 ends 0 dsdn image list --home reader --json
 holds '[.details.bases[].name] == ["python"] and [.details.machines[].memory_mib] == [512]'
