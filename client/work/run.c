@@ -2,6 +2,7 @@
 #include "client/work/run_secrets.h"
 #include "client/work/job.h"
 #include "client/work/layer_reads.h"
+#include "client/work/work_records.h"
 
 #include "client/files/upload.h"
 #include "client/work/privacy.h"
@@ -177,13 +178,16 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 
 /* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
  * workload.  Its seed and time differ, and with them what its trial finds, so the name has only what the user gave.
+ * It has the home's mark for a drawn seed, because two machines with one key must not share their random bytes.
  * The name selects the nodes of a redundant workload, so the secret key goes into it: nobody else can predict it. */
-static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[32])
+static int name_of(const struct running *r, const struct dsdn *a, uint8_t name[32], struct dsdn_error *error)
 {
     const struct dsdn_row_workload *asks = &r->job.asks;
     const uint64_t numbers[] = {agent_next(a, a->key.public_key), r->asked_steps, asks->cpu, asks->memory_mb, asks->replicas,
                                 r->job.options.max_fee, r->terms.ceiling};
-    uint8_t parts[JOB_PARTS][32];
+    const bool has_drawn_seed = (r->job.image || r->job.unlinked.bytes.len) && !r->job.options.seed;
+    uint8_t parts[JOB_PARTS][32], mark[32] = {0};
+    const int rc = has_drawn_seed ? client_work_home_mark(a->options.home, mark, error) : DSDN_OK;
     memcpy(parts, r->objects, sizeof parts);
     client_job_hash_given_input(&r->job, parts[JOB_INPUT]);
     struct dsdn_sha256 all;
@@ -193,12 +197,14 @@ static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[
     dsdn_sha256_update(&all, a->key.public_key, 32);
     dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
     dsdn_sha256_update(&all, parts, sizeof parts);
+    dsdn_sha256_update(&all, mark, sizeof mark);
     dsdn_sha256_update(&all, numbers, sizeof numbers);
     if (r->job.image) dsdn_sha256_update(&all, r->job.ids.program, 32);
     if (r->terms.auction) dsdn_sha256_update(&all, "auction", 7);
     if (r->terms.contract) dsdn_sha256_update(&all, r->terms.contract_key, 32);
     if (r->terms.model) dsdn_sha256_update(&all, r->terms.model_key, 32);
     dsdn_sha256_final(&all, name);
+    return rc;
 }
 
 static int probe_workers(void *agent, struct probe *probes, uint32_t cnt, struct dsdn_error *error)
@@ -212,12 +218,14 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     const struct dsdn_state *s = follower_state(&a->follower);
     uint8_t name[32], rows[3][32] = {{0}};
     uint64_t now = agent_now(a);
+    int rc = DSDN_OK;
     if (r->terms.privacy)
         memcpy(name, r->terms.privacy->name, 32);
     else if (r->terms.series)
         memcpy(name, r->terms.series->name, 32);
     else
-        name_of(r, a, name);
+        rc = name_of(r, a, name, error);
+    if (rc) return rc;
     for (int i = 0; i < 3; i++)
         if (!dsdn_zero32(r->objects[i])) {
             uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
@@ -243,7 +251,7 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     struct dsdn_row_workload w = r->job.asks;
     memcpy(w.submitter, a->key.public_key, 32);
     dsdn_work_key(w.submitter, name, w.workload);
-    int rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
+    rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
     if (!rc) rc = client_trial_record(a->options.home, s, w.workload, &r->job.trial, error);
     if (rc) return rc;
     memcpy(key, w.workload, 32);

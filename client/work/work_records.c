@@ -1,6 +1,7 @@
 #include "client/work/work_records.h"
 
 #include "client/agent.h"
+#include "log/hash.h"
 #include "log/io.h"
 #include "net/clock.h"
 #include "roles/chain/queries.h"
@@ -8,7 +9,9 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -71,4 +74,28 @@ int client_work_record_read(struct work_record record, void *bytes, size_t cap, 
     if (*len) memcpy(bytes, content, *len);
     free(content);
     return DSDN_OK;
+}
+
+int client_work_home_mark(const char *home, uint8_t mark[32], struct dsdn_error *error)
+{
+    struct {
+        uint8_t random[16];
+        char host[HOST_NAME_MAX + 1]; /* tells the copies of a home apart */
+    } parts = {.host = ""};
+    char path[AGENT_PATH_LEN];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    int rc = client_path(home, "run-mark", path, error);
+    if (rc) return rc;
+    if (!dsdn_io_read_file(&dsdn_io_system, path, sizeof parts.random, &bytes, &len, NULL) &&
+        len == sizeof parts.random)
+        memcpy(parts.random, bytes, len);
+    else if (getrandom(parts.random, sizeof parts.random, 0) != (ssize_t)sizeof parts.random)
+        rc = dsdn_fail_errno(error, errno, "reading random bytes");
+    else
+        rc = dsdn_io_write_file(&dsdn_io_system, path, parts.random, sizeof parts.random, error);
+    free(bytes);
+    (void)gethostname(parts.host, HOST_NAME_MAX); /* without it, the random bytes still count */
+    dsdn_sha256(&parts, sizeof parts, mark);
+    return rc;
 }

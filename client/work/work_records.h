@@ -25,4 +25,8 @@ int client_work_record_write(struct work_record record, const struct dsdn_state 
 int client_work_record_read(struct work_record record, void *bytes, size_t cap, size_t *len,
                             struct dsdn_error *error);
 
+/* client_work_home_mark is the same for all runs of a home, and differs from that of another home or host.
+ * Call it while the home is locked for writing. */
+int client_work_home_mark(const char *home, uint8_t mark[32], struct dsdn_error *error);
+
 #endif

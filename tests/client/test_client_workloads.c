@@ -301,6 +301,9 @@ static void a_repeated_wasi_run_is_the_same_workload_although_its_seed_is_new(vo
     assert_memory_not_equal(key, first, 32);
     fails(INCOMPLETE, "not in the log yet", run(PROGRAM(command, .input_bytes = "a", .input_len = 1, .seed = "s")));
     assert_memory_not_equal(key, first, 32);
+    assert_int_equal(unlink(sub(&rig.home, "run-mark").text), 0); /* as on another machine with this key */
+    fails(INCOMPLETE, "not in the log yet", run(PROGRAM(command, .input_bytes = "a", .input_len = 1)));
+    assert_memory_not_equal(key, first, 32);
 }
 
 static void a_pending_run_does_not_stand_in_for_one_with_other_pricing(void **unused)
