@@ -367,8 +367,8 @@ static const struct cli_option deploy_options[] = {
 static const struct cli_option node_options[] = {
     {"on", 0, CLI_LIST, "NODE", CLI_OWN(own, on),
      .doc = "a node that may run, and so read, a service or a private program; or `any`\n"
-            "A service also takes an operator, `recommended` or `accepted`; the default is the last two."},
-    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "accept the nodes of a private program without a question"},
+            "It also takes an operator, `recommended` or `accepted`; the default of a service is the last two."},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "ask about no operator of a private program; only chosen ones get it"},
     {.name = NULL}};
 
 static const struct cli_option open_options[] = {

@@ -11,8 +11,7 @@ static bool ask(const char *question)
 
 struct privacy privacy_of(const struct options *o, const struct cli_list *on)
 {
-    return (struct privacy){
-        .on = on->items, .on_cnt = on->cnt, .accepted = o->yes, .ask = cli_can_ask() ? ask : NULL};
+    return (struct privacy){.on = on->items, .on_cnt = on->cnt, .ask = cli_can_ask() && !o->yes ? ask : NULL};
 }
 
 void privacy_describe(const struct privacy *p)

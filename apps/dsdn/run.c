@@ -21,6 +21,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define OPTIONS_FOR_NODES "--fee --nodes --no-wait --copies --days --auction --contract --gas-price --on"
+
 /* Options that only this file reads. */
 static struct {
     const char *model, *repeat;
@@ -230,9 +232,11 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
 {
     const struct options *o = options;
     if (own.repeat && arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--repeat takes the program and its arguments from the workload; leave them out");
-    if (own.model ? o->local : !arguments->cnt && !own.repeat) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
-    int rc = own.repeat ? DSDN_OK : audience_settle(options, 0, error);
+    const bool has_program = own.model || own.repeat || arguments->cnt;
+    int rc = own.repeat || !has_program ? DSDN_OK : audience_settle(options, 0, error);
+    if (!rc && o->local) rc = refuse_unused(OPTIONS_FOR_NODES, "runs on nodes", error); /* the scope sees only a typed --local */
     if (rc) return rc;
+    if (!has_program || (own.model && o->local)) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
     struct dsdn_run_options run = options_for_run(o, arguments);
     struct session s;
     rc = check_run_options(o, &run.max_fee, error);
@@ -258,8 +262,7 @@ static const struct cli_option run_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope run_scopes[] = {
-    {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price --on",
-     .not_with = "--local"},
+    {.options = OPTIONS_FOR_NODES, .not_with = "--local"},
     {.options = "--fee --nodes --no-wait --copies --days --auction --contract --gas-price --model --input --store --dir --env --seed "
                 "--time --steps --seconds --processes --memory --reserve --fast --requirements --base --refresh --public --private --on",
      .not_with = "--repeat"},
@@ -271,17 +274,17 @@ static const struct cli_scope run_scopes[] = {
 const struct cli_command run_command = {
     .name = "run",
     .most = CLI_ARGUMENTS_MAX,
-    .usage = "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
-             "run PROGRAM [--input FILE] [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\n"
-             "run SCRIPT.py|SCRIPT.js|docker://IMAGE|oci:FOLDER [--fast] [-- ARGUMENT...]\n"
-             "run PROGRAM --local | --private [--on NODE|any]\n"
-             "run --repeat WORKLOAD\n"
-             "run PROGRAM --auction | --contract ID\n"
-             "run --model ID [--auction] [--input FILE] [-- ARGUMENT...]",
+    .usage = "run PROGRAM --public | --private [--on OPERATOR] | --local\n"
+             "run PROGRAM ... [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
+             "run PROGRAM ... [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\n"
+             "run SCRIPT.py|SCRIPT.js|docker://IMAGE|oci:FOLDER ... [--fast] [-- ARGUMENT...]\n"
+             "run PROGRAM --public --auction | --contract ID\n"
+             "run --model ID ... [--input FILE] [-- ARGUMENT...]\n"
+             "run --repeat WORKLOAD",
     .doc = "Runs a program on the network, waits, and writes its output.  PROGRAM is a Python or JavaScript file, a container image,\n"
            "a WebAssembly module, a static Linux binary, or a tar archive with /main.  It gets --input as standard input, and nothing of this\n"
-           "machine that you do not name.  Without --private, the program and all that it gets are public: they are uploaded\n"
-           "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
+           "machine that you do not name.  Every run needs --public, --private or --local, which say who may read it; on a terminal you are\n"
+           "asked otherwise.  The workload ID is printed to standard error.",
     .options = {audience_options, run_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
                 reserve_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = run_scopes,

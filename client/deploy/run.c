@@ -236,6 +236,7 @@ static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_res
     if (!rc) rc = deploy_schedule(r->client, &on_nodes, error);
     r->deployment->spec.nodes = on_nodes.nodes;
     r->run.nodes = r->options->privacy && r->deployment->intent.type != INTENT_AI ? 0 : spec->nodes; /* 0: as --on implies */
+    r->run.is_public = r->deployment->intent.visibility == INTENT_PUBLIC && !r->options->privacy;
     r->run.copies = spec->copies;
     r->run.days = r->announces ? 0 : r->options->days; /* the days of a deployment are for its bucket */
     if (!rc) rc = submit(r, workload, error);

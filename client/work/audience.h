@@ -16,6 +16,12 @@
 
 #include "client/dsdn.h"
 
+struct work_terms;
+
+/* A run that goes to nodes is either public or private.  Every submission passes this check. */
+int client_audience_check(const struct dsdn_run_options *options, const struct work_terms *terms,
+                          struct dsdn_error *error);
+
 /* A public run takes no file of a private bucket. */
 int client_audience_may_read(const struct dsdn_run_options *options, const char *bucket, bool is_encrypted,
                              struct dsdn_error *error);

@@ -148,8 +148,8 @@ int client_draw_nodes(const struct dsdn_state *s, const struct dsdn_row_workload
         for (uint32_t k = 0; k < nodes->cnt; k++) skipped |= dsdn_work_same_owner(s, n->operator, operators[k]);
         if (skipped) continue;
         operators[nodes->cnt] = n->operator;
+        nodes->is_available[nodes->cnt] = entries[i].drawable;
         memcpy(nodes->ids[nodes->cnt++], n->id, 32);
-        nodes->available_cnt += entries[i].drawable;
     }
     free(entries);
     return rc;

@@ -1,4 +1,5 @@
 /* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
+#include "client/work/audience.h"
 #include "client/work/run_secrets.h"
 #include "client/work/job.h"
 #include "client/work/layer_reads.h"
@@ -110,8 +111,6 @@ static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *err
     if (!rc) rc = fit_ceiling(r, a, error);
     if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
-    if (!rc && !r->terms.privacy && !(r->job.image && r->job.image->is_private))
-        agent_info(a, TR(a, "this run is public: anybody can read its files, arguments and output; %s to upload"), TR_COUNTED(a, r->bill.bytes, "byte", "bytes"));
     return rc ? rc : confirm(r, a, r->fee, error);
 }
 
@@ -348,6 +347,7 @@ static int run(struct running *r, struct dsdn *client, const struct dsdn_run_opt
     memset(workload, 0, 32);
     int rc = client_copy_in(&o, sizeof o, options, error);
     o.struct_size = sizeof o;
+    if (!rc) rc = client_audience_check(&o, &r->terms, error);
     if (!rc) rc = take_terms(r, client, &o, error);
     if (!rc) rc = client_job_load(&r->job, &client->options, &o, false, error);
     if (!rc && !r->job.image && r->terms.image_option)
@@ -382,6 +382,7 @@ int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *option
     struct dsdn_run_options copy;
     memset(workload, 0, 32);
     int rc = client_copy_in(&copy, sizeof copy, options, error);
+    if (!rc) rc = client_audience_check(&copy, &(struct work_terms){.privacy = NULL}, error);
     if (rc) return rc;
     struct outgoing o = {.audience = OUTGOING_PUBLIC,
                          .is_run = true,

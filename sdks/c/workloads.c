@@ -81,7 +81,8 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .folder_cnt = o->dirs.cnt,
                                          .seed = o->seed,
                                          .start_s = o->time,
-                                         .allow_secrets = o->allow_secrets};
+                                         .allow_secrets = o->allow_secrets,
+                                         .is_public = true};
     uint8_t workload[32] = {0};
     char hex[65];
     if (form == PROGRAM_OTHER) sdk_stage(call, "submitting", 0, 50);

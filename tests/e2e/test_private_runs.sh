@@ -29,8 +29,8 @@ job=("$marker.py" --input input --dir in --env "NOTE=$marker" --data data)
 
 # ---- an exact run on drawn nodes ----
 
-refuses 1 "--on NODE or --on any" dsdn run --private "${job[@]}" -- "$marker"
-ends 0 dsdn run --private --on any --quiet --json "${job[@]}" -- "$marker"
+refuses 1 "choose who may read this run" dsdn run --quiet "${job[@]}" -- "$marker"
+ends 0 dsdn run --private --quiet --json "${job[@]}" -- "$marker"
 holds ".details | .output == \"6 $marker\n\" and (.readers | length) == 4 and (.workload.nodes | length) == 2 and .workload.nodes - .readers == []"
 says "operators of these nodes can read it: $(jq -r '.details.readers[0][:16]' out)" err
 says "it ran privately on 2 nodes: $(jq -r '.details.workload.nodes[0][:16]' out)" err
@@ -125,14 +125,14 @@ ends 0 dsdn run words.wasm --local --input input --store first --store-after exp
 ends 0 dsdn run words.wasm --on any --nodes 1 --input input --store first --store-after store
 cmp -s store expected || fail "the store of a bare module differs"
 
-# ---- it asks once ----
+# ---- on a terminal it asks who may read it; test_privacy has the question about an operator ----
 
-reply() { echo "$1" | script -qec "dsdn run words.wasm --private" /dev/null >out; }
-! reply n || fail "it ran without consent"
-says "nothing was sent"
-reply y || fail "it did not run with consent: $(cat out)"
-says "could read your program and data"
-ends 0 dsdn run words.wasm --private
+reply() { echo "$1" | script -qec "dsdn run words.wasm --input input" /dev/null >out; }
+! reply y || fail "it ran without an audience"
+says "nothing was run"
+reply private || fail "it did not run with an answer: $(cat out)"
+says "Who may read the program"
+says "it ran privately on 2 nodes"
 
 # ---- nothing remains, even after a crash ----
 

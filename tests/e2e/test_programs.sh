@@ -64,7 +64,7 @@ tar --format=ustar -C root -cf tool.tar .
 refuses 1 "--steps has no effect" dsdn run tool --local --input add --steps 5
 cp tool foreign && printf '\363' | dd of=foreign bs=1 seek=18 conv=notrunc status=none # RISC-V
 refuses 4 "built for another processor: this machine runs" dsdn run foreign --local
-refuses 4 "nodes run only x86-64 programs" dsdn run foreign
+refuses 4 "nodes run only x86-64 programs" dsdn run --public foreign
 if can_run "a Go program" go; then
     printf 'package main\nfunc main() { c := make(chan int); go func() { c <- 42 }(); println(<-c) }\n' >main.go
     # Compiling the runtime takes 15 s, so it is cached beside the C objects.
@@ -76,7 +76,7 @@ fi
 
 # ---- by nodes
 "$run" start >out 2>err || fail "start: $(cat err)"
-first() { [ "$(dsdn run tool --input add -q 2>err)" = 42 ]; }
+first() { [ "$(dsdn run --public tool --input add -q 2>err)" = 42 ]; }
 await first || fail "run: $(cat err; dsdn status)" # once the log knows which nodes take such programs
 ends 0 dsdn estimate dynamic # it may be meant for storing
 says "cannot run   the binary is not static" out
@@ -96,7 +96,7 @@ refuses 1 "needs a program" dsdn estimate tool.c --measure
 
 # order WORD OPTION...: orders it, and remembers its number.
 order() {
-    dsdn run tool --input "$1" --no-wait -q "${@:2}" >"$1.number" 2>err || fail "$1: $(cat err)"
+    dsdn run --public tool --input "$1" --no-wait -q "${@:2}" >"$1.number" 2>err || fail "$1: $(cat err)"
 }
 status_says() { dsdn status "$(cat "$1.number")" -q >status && grep -q "$2" status; }
 # ends_so WORD TEXT: what a user is told about it.

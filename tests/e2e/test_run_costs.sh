@@ -24,7 +24,7 @@ says "one two"
 echo "== a disagreement"
 echo 'import os; print("dice:"); print(os.urandom(16).hex()); open("/data/thrown", "w")' >dice.py
 mkdir kept && touch kept/old
-ends 3 dsdn run dice.py --fast --data kept
+ends 3 dsdn run --public dice.py --fast --data kept
 thrown=$(tail -1 out)
 for text in "first differ in line 2" ": $thrown" "was not repeated"; do says "$text" err; done
 [ "$(grep -oE ': [0-9a-f]{32}$' err | sort -u | wc -l)" = 2 ] || fail "two different lines are not shown: $(cat err)"

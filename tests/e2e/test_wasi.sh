@@ -171,11 +171,11 @@ refuses 1 "are for WASI programs" dsdn run "$bin/vm_guest" --local -- argument
 "$run" start >log 2>&1 || { fail "the network did not start: $(tail -5 log)"; exit 1; }
 all_compute() { [ "$("$run" status | grep -c "computes WebAssembly$")" = 4 ]; }
 await all_compute || fail "which nodes compute: $("$run" status)"
-refuses 1 "contains the secret key" dsdn run probe.wasm --dir network/user
+refuses 1 "contains the secret key" dsdn run --public probe.wasm --dir network/user
 
 ends 0 dsdn estimate probe.wasm --data state --json -- append /data/log b
 cp out estimate
-ends 0 dsdn run probe.wasm --data state --json -- append /data/log b
+ends 0 dsdn run --public probe.wasm --data state --json -- append /data/log b
 cp out answer
 [ "$(jq .details.steps answer)" = "$(jq .details.steps_max estimate)" ] || fail "the estimate differs from the run: $(cat estimate answer)"
 jq -e '.details | .memory_bytes > 5 * 1048576 and .memory_bytes < 6 * 1048576 and .read_bytes > 100 and .written_bytes > 1024' estimate >log ||
@@ -190,7 +190,7 @@ says "again was left unchanged" err
 [ -e again/other ] || fail "result --data removed a file that the workload never had"
 
 for round in 1 2; do
-    ends 6 dsdn run "${count[@]}" --seed same --time 5 --json -o remote.out -- "${arguments[@]}"
+    ends 6 dsdn run --public "${count[@]}" --seed same --time 5 --json -o remote.out -- "${arguments[@]}"
     same remote.out native.out
     says "$(<native.err)" err
     jq -r .details.workload.id out >id-$round
