@@ -32,6 +32,9 @@ struct privacy {
 int client_privacy_choice(const struct dsdn *a, const struct privacy *p, struct consent *c,
                           struct dsdn_error *error);
 
+/* Writes the member "readers", once they are chosen. */
+void client_privacy_describe(struct dsdn_text *t, const struct privacy *p);
+
 /* ---- the steps of a submission (run.c), in order and within a call ---- */
 
 /* Chooses the readers, gets consent, and prepares the job's files.  Nothing is paid or sent. */

@@ -34,6 +34,15 @@ int client_privacy_choice(const struct dsdn *a, const struct privacy *p, struct 
     return client_consent_choose(a, p->on, p->on_cnt, c, error);
 }
 
+void client_privacy_describe(struct dsdn_text *t, const struct privacy *p)
+{
+    if (!p->readers.cnt) return;
+    dsdn_text_key(t, "readers");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; i < p->readers.cnt; i++) dsdn_text_hex(t, p->readers.ids[i], 32);
+    dsdn_text_close(t, ']');
+}
+
 static void take_name(const struct dsdn *a, struct privacy *p, const uint8_t name[32])
 {
     memcpy(p->name, name, 32);

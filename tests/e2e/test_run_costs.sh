@@ -16,10 +16,12 @@ echo 'import sys; print(input(), sys.argv[1])' >echo.py
 cat >use.py <<'END'
 import dsdn
 with dsdn.connect() as net:
-    print(net.run("echo.py", ["two"], input=b"one\n", mode="fast").wait().output.decode(), end="")
+    for audience in "public", "private", "local":
+        print(net.run("echo.py", [audience], audience=audience, input=b"one\n", mode="fast").wait().output.decode(), end="")
 END
 ends 0 env DSDN_SDK_LIBRARY="$library" PYTHONPATH="$root/sdks/python" PYTHONDONTWRITEBYTECODE=1 python3 use.py
-says "one two"
+for audience in public private local; do says "one $audience"; done
+[ "$(grep -c "it ran privately on 2 nodes" err)" = 1 ] || fail "the SDK does not say where the private run was: $(<err)"
 
 echo "== a disagreement"
 echo 'import os; print("dice:"); print(os.urandom(16).hex()); open("/data/thrown", "w")' >dice.py
