@@ -16,6 +16,7 @@
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -384,11 +385,15 @@ int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *option
     int rc = client_copy_in(&copy, sizeof copy, options, error);
     if (!rc) rc = client_audience_check(&copy, &(struct work_terms){.privacy = NULL}, error);
     if (rc) return rc;
+    uint8_t *input;
     struct outgoing o = {.audience = OUTGOING_PUBLIC,
                          .is_run = true,
                          .is_of_library = true,
                          .force = copy.allow_secrets,
                          .around = surroundings_for(&client->options)};
-    rc = outgoing_end(&o, client_check_run_files(&o, &copy, true, error), error);
-    return rc ? rc : client_run_workload(client, &copy, true, workload, error);
+    rc = client_take_piped_input(&client->options, &copy, &input, error);
+    rc = outgoing_end(&o, rc ? rc : client_check_run_files(&o, &copy, true, error), error);
+    if (!rc) rc = client_run_workload(client, &copy, true, workload, error);
+    free(input);
+    return rc;
 }

@@ -6,6 +6,7 @@
 #include "client/deploy/outgoing.h"
 #include "client/deploy/priority.h"
 #include "client/work/privacy.h"
+#include "client/work/run_secrets.h"
 #include "client/work/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
@@ -79,9 +80,11 @@ static int run_here(struct dsdn_sdk_call *call, struct dsdn *client, const struc
     return rc ? rc : sdk_local_keep(call, result, error);
 }
 
-static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32],
+static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *given, uint8_t workload[32],
                         struct dsdn_error *error)
 {
+    struct dsdn_run_options copy = *given, *options = &copy;
+    uint8_t *input = NULL;
     const struct sdk_options *o = &call->options;
     struct privacy privacy = {.on = (const char *const *)o->on.items, .on_cnt = o->on.cnt};
     struct local_image image = {.layer_cnt = 0};
@@ -89,10 +92,12 @@ static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const s
     struct image_run run = {.source = &source};
     int rc = open_images(call, client, false, &run, &image, error);
     const struct outgoing_run sent = {options, run.image, !options->is_public, .force = o->allow_secrets, .is_of_library = true};
+    if (!rc) rc = client_take_piped_input(&client->options, options, &input, error);
     if (!rc) rc = outgoing_check_run(client, &sent, error);
     if (!rc) sdk_stage(call, "submitting", 0, 50);
     if (!rc) rc = image_run_submit(&run, options, &(struct work_terms){.privacy = options->is_public ? NULL : &privacy}, workload, error);
     if (!rc) client_privacy_describe(&call->json, &privacy);
+    free(input);
     local_image_free(&image);
     image_source_close(&source);
     return rc;

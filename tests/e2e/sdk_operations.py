@@ -158,6 +158,11 @@ class Operations(unittest.TestCase):
         self.fails("USAGE", "must say who may read", self.net.run, "count.wasm", audience="everybody")
         key = b"-----BEGIN PRIVATE KEY-----"
         self.fails("USAGE", "allow_secrets", self.net.run, "count.wasm", audience="public", input=key)
+        reading, writing = os.pipe()
+        with open(reading, "rb"):
+            os.write(writing, key)
+            os.close(writing)
+            self.fails("USAGE", "allow_secrets", self.net.run, "count.wasm", audience="public", input=Path(f"/dev/fd/{reading}"))
         runs = [self.net.run("count.wasm", [word], audience="local", input=key) for word in ("PRIVATE", "x")]
         self.assertEqual([run.wait().output for run in runs], [b'1 of 3 words are "PRIVATE"\n', b'0 of 3 words are "x"\n'])
         self.assertEqual((runs[0].wait().exit_code, runs[0].status()["state"]), (0, "done"))
