@@ -301,9 +301,10 @@ static void report_it(void)
 
 static void an_unconfirmed_result_is_returned_with_a_failure(void **unused)
 {
+    static const char exiting_1[] = MODULE("\1\1\1\1\1\x41\1");
     (void)unused;
     for (uint32_t code = 0; code < 2; code++) {
-        succeeds(run(PROGRAM(succeeding, PLAIN)));
+        succeeds(run(code ? PROGRAM(exiting_1, PLAIN) : PROGRAM(succeeding, PLAIN)));
         exit_with(code);
         serve(worker(), key, answer, sizeof answer);
         draw_verdict = DSDN_E_PROOF;
