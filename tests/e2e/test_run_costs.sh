@@ -14,14 +14,16 @@ balance() { dsdn balance --json | jq -r .details.balance; }
 echo "== the SDK"
 echo 'import sys; print(input(), sys.argv[1])' >echo.py
 cat >use.py <<'END'
-import dsdn
+import sys, dsdn
 with dsdn.connect() as net:
-    for audience in "public", "private", "local":
-        print(net.run("echo.py", [audience], audience=audience, input=b"one\n", mode="fast").wait().output.decode(), end="")
+    print(net.run("echo.py", ["two"], audience=sys.argv[1], input=b"one\n", mode="fast").wait().output.decode(), end="")
 END
-ends 0 env DSDN_SDK_LIBRARY="$library" PYTHONPATH="$root/sdks/python" PYTHONDONTWRITEBYTECODE=1 python3 use.py
-for audience in public private local; do says "one $audience"; done
-[ "$(grep -c "it ran privately on 2 nodes" err)" = 1 ] || fail "the SDK does not say where the private run was: $(<err)"
+sdk_runs() { # AUDIENCE
+    ends 0 env DSDN_SDK_LIBRARY="$library" PYTHONPATH="$root/sdks/python" PYTHONDONTWRITEBYTECODE=1 python3 use.py "$1"
+    says "one two"
+}
+sdk_runs public
+sdk_runs local
 
 echo "== a disagreement"
 echo 'import os; print("dice:"); print(os.urandom(16).hex()); open("/data/thrown", "w")' >dice.py
@@ -45,6 +47,10 @@ ends 0 dsdn send event.json
 ends 6 dsdn result "$(dsdn status --json | jq -r '.details.workloads[-1].id')"
 says "declined it; the fee was refunded" err
 [ $((before - $(balance))) -lt 1000000 ] || fail "it cost $((before - $(balance))) base units"
+
+echo "== the SDK, privately"
+sdk_runs private
+says "it ran privately on 2 nodes" err
 
 echo "== a deployment"
 mkdir large
