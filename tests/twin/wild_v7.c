@@ -144,8 +144,6 @@ static bool scene_spoil(struct wild *w, struct draft *d, uint32_t i)
         wild_empty(w, d, dsdn_EVENT_redundant_result_posted);
         EVENT_OF(d, redundant_result_posted)->workload = row_id(w, workload->key.bytes);
         EVENT_OF(d, redundant_result_posted)->result = random_hash(w);
-        if (d->version >= 2 && !one_in(w, 8))
-            EVENT_OF(d, redundant_result_posted)->cpu_ns = 1ull << below(w, 40);
     } else if (workload->key.bytes[0] % 2) {
         return false;
     } else {
