@@ -97,15 +97,20 @@ static int write_output(const struct options *o, const struct dsdn_result *r, st
                               : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
 }
 
-/* A program that did not exit with status 0 is an error, as it is to a shell. */
-int write_result(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
+int write_outputs(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
 {
     struct dsdn_error unsaved = DSDN_ERROR_INIT;
     if (o->wasi.data) (void)dsdn_save_data(r, o->wasi.data, &unsaved); /* first, since the output may go into that folder */
     client_describe_result(answer_details(), r);
     int rc = write_output(o, r, error);
     if (!rc && o->store_after) rc = answer_output("store", o->store_after, r->store, r->store_len, error);
-    if (!rc && unsaved.code) return client_fail(error, &unsaved);
+    return !rc && unsaved.code ? client_fail(error, &unsaved) : rc;
+}
+
+/* A program that did not exit with status 0 is an error, as it is to a shell. */
+int write_result(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
+{
+    int rc = write_outputs(o, r, error);
     return rc || !r->failure.code ? rc : client_fail(error, &r->failure);
 }
 

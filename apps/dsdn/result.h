@@ -17,7 +17,8 @@ int check_program_stays(const struct options *o, const char *program, struct dsd
 
 /* Describes the workload in the answer. */
 void note_workload(const struct session *s, const uint8_t workload[32]);
-/* Writes the output, the store and /data.  It then fails if the program did. */
+/* Both write the output, the store and /data.  write_result then fails if the program did. */
+int write_outputs(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error);
 int write_result(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error);
 
 #endif

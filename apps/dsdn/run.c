@@ -5,7 +5,7 @@
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/result.h"
 
-#include "client/deploy/outgoing.h"
+#include "client/deploy/project.h"
 #include "client/deploy/service/service.h"
 #include "client/local.h"
 #include "client/work/job.h"
@@ -72,45 +72,49 @@ static int run_job(const struct options *o, struct job *j, struct dsdn_error *er
     return rc;
 }
 
-static int run_locally(const struct options *o, const struct dsdn_run_options *run, struct dsdn_error *error)
+static int run_file(const struct options *o, const struct dsdn_options *callbacks, const struct dsdn_run_options *run, struct dsdn_error *error)
 {
-    struct dsdn_options client;
-    struct session s;
     struct job j;
-    int rc = session_options(&s, o, &client, error);
-    if (rc) return rc;
-    rc = client_job_load(&j, &client, run, true, error);
+    int rc = client_job_load(&j, callbacks, run, true, error);
     if (!rc) rc = run_job(o, &j, error);
     client_job_close(&j);
     return rc;
 }
 
-static int run_image_with(const struct options *o, const struct dsdn_options *callbacks, struct dsdn *client,
-                          const struct dsdn_run_options *run, struct dsdn_error *error)
+static int run_image(const struct options *o, struct program *p, struct dsdn_error *error)
 {
     struct dsdn_result *result = NULL;
-    struct named_image n;
     uint8_t workload[32];
-    int rc = named_image_open(&n, o, callbacks, client, run->program, error);
-    if (!rc && own.repeat) rc = client_workloads_find(client, own.repeat, workload, error);
-    if (!rc) rc = own.repeat ? image_run_repeat(&n.source, workload, &result, error) : image_run_here(&n.run, run, &result, error);
+    int rc = own.repeat ? client_workloads_find(p->source.client, own.repeat, workload, error) : DSDN_OK;
+    if (!rc) rc = own.repeat ? image_run_repeat(&p->source, workload, &result, error) : program_run_here(p, &p->options, &result, error);
     if (!rc) client_describe_name(answer_details(), "mode", ((const struct work_result *)result)->is_exact ? "exact" : "fast");
     if (!rc && own.repeat) client_describe_bool(answer_details(), "matches", result->failure.code != DSDN_E_PROOF);
     if (!rc && !o->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
     if (!rc) rc = write_result(o, result, error);
     dsdn_free_result(result);
-    return named_image_close(&n, rc);
+    return rc;
+}
+
+static int run_here_with(const struct options *o, const struct dsdn_options *callbacks, struct dsdn *client,
+                         const struct dsdn_run_options *run, struct dsdn_error *error)
+{
+    struct options here = *o;
+    struct program p;
+    here.local = true;
+    int rc = open_program(&p, &here, run, callbacks, client, error);
+    if (!rc) rc = own.repeat || p.run.image ? run_image(o, &p, error) : run_file(o, callbacks, &p.options, error);
+    return program_close(&p, rc);
 }
 
 /* The network is used only if the command line names something that is published. */
-static int run_image_here(const struct options *o, const struct dsdn_run_options *run, struct dsdn_error *error)
+static int run_here(const struct options *o, const struct dsdn_run_options *run, struct dsdn_error *error)
 {
     struct options online = *o;
     struct dsdn_options callbacks;
     struct session s;
     if (!own.repeat && !o->image.publisher && (!o->image.base || image_source_can_build(o->image.base))) {
         int rc = session_options(&s, o, &callbacks, error);
-        return rc ? rc : run_image_with(o, &callbacks, NULL, run, error);
+        return rc ? rc : run_here_with(o, &callbacks, NULL, run, error);
     }
     online.local = false;
     int rc = dev_choose_home(&online, error);
@@ -118,45 +122,28 @@ static int run_image_here(const struct options *o, const struct dsdn_run_options
     rc = own.repeat ? session_begin(&s, &online, AGENT_READS, error) : session_open(&s, &online, error);
     (void)signal(SIGINT, SIG_DFL); /* the run does not poll, and ends with this process */
     (void)signal(SIGTERM, SIG_DFL);
-    return session_close(&s, rc ? rc : run_image_with(o, &s.client->options, s.client, run, error));
+    return session_close(&s, rc ? rc : run_here_with(o, &s.client->options, s.client, run, error));
 }
 
 /* ---- on the network ---- */
 
-/* A pipe can be read only once, and the check on what is sent needs it too.  The caller frees *bytes. */
-static int read_piped_input(const struct session *s, struct dsdn_run_options *run, uint8_t **bytes,
-                            struct dsdn_error *error)
+struct work_terms terms_for_run(const struct options *o)
 {
-    const char *path = client_input_path(run->input);
-    if (!path || !client_is_stream(path)) return DSDN_OK;
-    const int rc =
-        client_read_input(&s->client->options, path, DSDN_WASM_INPUT_MAX, bytes, &run->input_len, error);
-    run->input = NULL;
-    run->input_bytes = *bytes;
-    return rc;
+    return (struct work_terms){.auction = o->market.auction, .contract = o->market.contract, .model = own.model};
 }
 
-static int submit(const struct session *s, const struct dsdn_run_options *given, uint8_t workload[32], struct dsdn_error *error)
+static int submit(const struct session *s, const struct dsdn_run_options *run, uint8_t workload[32], struct dsdn_error *error)
 {
-    struct dsdn_run_options copy = *given, *run = &copy;
-    uint8_t *input = NULL;
     struct privacy privacy = privacy_of(s->options, &s->options->on);
-    const struct work_terms terms = {.auction = s->options->market.auction,
-                                     .contract = s->options->market.contract,
-                                     .model = own.model,
-                                     .image_option = cli_first_typed(IMAGE_OPTIONS),
-                                     .privacy = s->options->is_private ? &privacy : NULL};
-    if (terms.privacy && terms.auction) return dsdn_fail(error, DSDN_E_USAGE, "a private run cannot be auctioned, because its node must be known first");
-    struct named_image n;
-    int rc = named_image_open(&n, s->options, &s->client->options, s->client, names_image(run->program) ? run->program : NULL, error);
-    const struct outgoing_run sent = {run, n.run.image, terms.privacy != NULL, .force = s->options->force};
-    if (!rc) rc = read_piped_input(s, run, &input, error);
-    if (!rc) rc = outgoing_check_run(s->client, &sent, error);
-    if (!rc) rc = image_run_submit(&n.run, run, &terms, workload, error);
+    struct work_terms terms = terms_for_run(s->options);
+    struct program p;
+    terms.image_option = cli_first_typed(IMAGE_OPTIONS);
+    terms.privacy = s->options->is_private ? &privacy : NULL;
+    int rc = open_program(&p, s->options, run, &s->client->options, s->client, error);
+    if (!rc) rc = program_submit(&p, &p.options, &terms, workload, error);
     if (!rc && terms.contract && s->client->connected) services_warn_of_contract(s->client, terms.contract);
     if (!dsdn_zero32(workload)) privacy_describe(&privacy);
-    free(input);
-    return named_image_close(&n, rc);
+    return program_close(&p, rc);
 }
 
 static int run_remotely(const struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
@@ -172,6 +159,12 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
     return rc || s->options->no_wait ? rc : await_result(s, workload, error);
 }
 
+/* As opposed to one that has to be built first. */
+static bool is_runnable_file(const char *program)
+{
+    return program && !program_is_project(program) && !names_image(program);
+}
+
 /* Without a usable network, a program that no node could run is still the more useful error. */
 static int blame_program(const struct options *o, const struct dsdn_run_options *run, int rc, struct dsdn_error *error)
 {
@@ -179,7 +172,7 @@ static int blame_program(const struct options *o, const struct dsdn_run_options 
     struct dsdn_options client;
     struct session s;
     struct job j;
-    if (!run->program || names_image(run->program) || session_options(&s, o, &client, NULL)) return rc;
+    if (!is_runnable_file(run->program) || session_options(&s, o, &client, NULL)) return rc;
     int loaded = client_job_load(&j, &client, run, false, &why);
     client_job_close(&j);
     return loaded ? client_fail(error, &why) : rc;
@@ -228,12 +221,27 @@ static int refuse_options_of_scripts(const struct options *o, struct dsdn_error 
     return refuse_unused(o->is_private ? "--requirements --base --fast --exact" : "--requirements --base", "scripts and images", error);
 }
 
+/* The user hears of a choice that a project's dsdn.yaml has made. */
+static int settle_audience(struct options *o, const char *program, struct dsdn_error *error)
+{
+    const bool is_typed = o->is_public || o->is_private || o->on.cnt || o->local;
+    enum intent_visibility stated = 0;
+    int rc = program_is_project(program) ? project_visibility(program, &stated, error) : DSDN_OK;
+    if (!rc) rc = audience_settle(o, stated, error);
+    if (rc || is_typed || !stated) return rc;
+    if (o->is_public)
+        answer_warn("%s", spoken("dsdn.yaml makes this run public: anyone can read its files and its result"));
+    else if (!o->quiet)
+        answer_warn("%s", spoken("the project is private, so it runs on this machine; --private runs it on nodes"));
+    return DSDN_OK;
+}
+
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     if (own.repeat && arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--repeat takes the program and its arguments from the workload; leave them out");
     const bool has_program = own.model || own.repeat || arguments->cnt;
-    int rc = own.repeat || !has_program ? DSDN_OK : audience_settle(options, 0, error);
+    int rc = own.repeat || !has_program ? DSDN_OK : settle_audience(options, own.model ? NULL : arguments->items[0], error);
     if (!rc && o->local) rc = refuse_unused(OPTIONS_FOR_NODES, "runs on nodes", error); /* the scope sees only a typed --local */
     if (rc) return rc;
     if (!has_program || (own.model && o->local)) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
@@ -242,9 +250,8 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     rc = check_run_options(o, &run.max_fee, error);
     if (!rc) rc = check_program_stays(o, run.program, error);
     if (!rc) warn_of_unread_input(o, run.program);
-    if (!rc && run.program && !names_image(run.program)) rc = refuse_options_of_scripts(o, error);
-    if (!rc && (own.repeat || (o->local && names_image(run.program)))) return run_image_here(o, &run, error);
-    if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
+    if (!rc && is_runnable_file(run.program)) rc = refuse_options_of_scripts(o, error);
+    if (rc || own.repeat || o->local) return rc ? rc : run_here(o, &run, error);
     rc = session_open(&s, o, error);
     return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));
 }
@@ -278,13 +285,14 @@ const struct cli_command run_command = {
              "run PROGRAM ... [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
              "run PROGRAM ... [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\n"
              "run SCRIPT.py|SCRIPT.js|docker://IMAGE|oci:FOLDER ... [--fast] [-- ARGUMENT...]\n"
+             "run FOLDER ... [--fast] [-- ARGUMENT...]\n"
              "run PROGRAM --public --auction | --contract ID\n"
              "run --model ID ... [--input FILE] [-- ARGUMENT...]\n"
              "run --repeat WORKLOAD",
-    .doc = "Runs a program on the network, waits, and writes its output.  PROGRAM is a Python or JavaScript file, a container image,\n"
-           "a WebAssembly module, a static Linux binary, or a tar archive with /main.  It gets --input as standard input, and nothing of this\n"
-           "machine that you do not name.  Every run needs --public, --private or --local, which say who may read it; on a terminal you are\n"
-           "asked otherwise.  The workload ID is printed to standard error.",
+    .doc = "Runs a program on the network, waits, and writes its output.  PROGRAM is a project's folder, a Python or JavaScript file,\n"
+           "a container image, a WebAssembly module, a static Linux binary, or a tar archive with /main.  It gets --input as standard input,\n"
+           "and nothing of this machine that you do not name.  Every run needs --public, --private or --local, which say who may read it; on a\n"
+           "terminal you are asked otherwise.  The workload ID is printed to standard error.",
     .options = {audience_options, run_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
                 reserve_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = run_scopes,

@@ -145,7 +145,7 @@ static int read_parts(struct job *j, struct dsdn_error *error)
     if ((o->input && o->input_bytes) || (o->store && o->store_bytes))
         return dsdn_fail(error, DSDN_E_USAGE, "the input and the store are each either a path or bytes");
     if (!o->program_bytes && is_folder(o->program))
-        return dsdn_fail(error, DSDN_E_IO, "%.200s is a folder, not a program; `dsdn deploy` builds and runs a project", o->program);
+        return dsdn_fail(error, DSDN_E_IO, "%.200s is a folder, not a program; `dsdn run` builds and runs a project", o->program);
     if (!o->program_bytes && is_reference(o->program)) return dsdn_fail(error, DSDN_E_FORMAT, "%.100s: " JOB_NEEDS_COMMAND, o->program);
     if (is_folder(o->input)) return dsdn_fail(error, DSDN_E_IO, "the input %.200s is a folder; --dir gives a folder to a WASI program", o->input);
     struct job_part *parts = j->parts;

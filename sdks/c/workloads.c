@@ -1,12 +1,11 @@
 /* workloads.c: `run`, `wait`, `cancel`, `deploy` and `status`. */
 #include "sdks/c/private.h"
 
-#include "client/catalog/run.h"
 #include "client/deploy/deploy.h"
-#include "client/deploy/outgoing.h"
 #include "client/deploy/priority.h"
+#include "client/deploy/program.h"
+#include "client/work/endings.h"
 #include "client/work/privacy.h"
-#include "client/work/run_secrets.h"
 #include "client/work/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
@@ -46,7 +45,7 @@ static int apply_priority(struct dsdn *client, const char *name, struct intent_s
 static int check_image_options(const struct sdk_options *o, enum program_form form, struct dsdn_error *error)
 {
     const char *unused = o->mode ? "mode" : o->base ? "base" : o->image_publisher ? "image_publisher" : NULL;
-    if (unused && form == PROGRAM_OTHER) return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for scripts and images", unused);
+    if (unused && form == PROGRAM_OTHER && !program_is_project(o->program)) return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for scripts and images", unused);
     if (o->requirements && form != PROGRAM_PYTHON) return dsdn_fail(error, DSDN_E_USAGE, "the option \"requirements\" is for Python scripts");
     if (o->mode && strcmp(o->mode, "exact") != 0 && strcmp(o->mode, "fast") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "the option \"mode\" must be exact or fast");
@@ -54,53 +53,45 @@ static int check_image_options(const struct sdk_options *o, enum program_form fo
 }
 
 /* As `dsdn run --local` does, a local run reads the network only for what is published there. */
-static int open_images(struct dsdn_sdk_call *call, struct dsdn *client, bool is_local, struct image_run *run, struct local_image *image,
-                       struct dsdn_error *error)
+static int open_program(struct program *p, struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, bool is_local,
+                        struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
     const bool is_offline = is_local && !o->image_publisher && (!o->base || image_source_can_build(o->base));
-    if (o->mode) run->mode = strcmp(o->mode, "fast") == 0 ? DSDN_IMAGE_PREFERS_FAST : DSDN_IMAGE_PREFERS_EXACT;
+    struct program_request request = {.run = *options,
+                                      .images = {.publisher = o->image_publisher, .base = o->base},
+                                      .requirements = o->requirements,
+                                      .image_option = o->mode ? o->mode : o->base ? "base" : NULL,
+                                      .is_local = is_local,
+                                      .is_private = !is_local && !options->is_public,
+                                      .force = o->allow_secrets,
+                                      .is_of_library = true};
+    if (o->mode) request.mode = strcmp(o->mode, "fast") == 0 ? DSDN_IMAGE_PREFERS_FAST : DSDN_IMAGE_PREFERS_EXACT;
     sdk_stage(call, "building", 0, 0);
-    const int rc = image_source_open(run->source, &(struct image_settings){.publisher = o->image_publisher, .base = o->base}, &client->options,
-                                     is_offline ? NULL : client, error);
-    return rc || image_run_form(o->program) == PROGRAM_OTHER ? rc : image_run_build(run, o->program, o->requirements, image, error);
+    return program_open(p, &request, &client->options, is_offline ? NULL : client, error);
 }
 
 static int run_here(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, struct dsdn_error *error)
 {
-    struct local_image image = {.layer_cnt = 0};
-    struct image_source source;
-    struct image_run run = {.source = &source};
     struct dsdn_result *result = NULL;
-    int rc = open_images(call, client, true, &run, &image, error);
+    struct program p;
+    int rc = open_program(&p, call, client, options, true, error);
     if (!rc) sdk_stage(call, "running", 40, 40);
-    if (!rc) rc = image_run_here(&run, options, &result, error);
-    local_image_free(&image);
-    image_source_close(&source);
-    return rc ? rc : sdk_local_keep(call, result, error);
+    if (!rc) rc = program_run_here(&p, &p.options, &result, error);
+    return program_close(&p, rc) ? rc : sdk_local_keep(call, result, error);
 }
 
-static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *given, uint8_t workload[32],
+static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32],
                         struct dsdn_error *error)
 {
-    struct dsdn_run_options copy = *given, *options = &copy;
-    uint8_t *input = NULL;
     const struct sdk_options *o = &call->options;
     struct privacy privacy = {.on = (const char *const *)o->on.items, .on_cnt = o->on.cnt};
-    struct local_image image = {.layer_cnt = 0};
-    struct image_source source;
-    struct image_run run = {.source = &source};
-    int rc = open_images(call, client, false, &run, &image, error);
-    const struct outgoing_run sent = {options, run.image, !options->is_public, .force = o->allow_secrets, .is_of_library = true};
-    if (!rc) rc = client_take_piped_input(&client->options, options, &input, error);
-    if (!rc) rc = outgoing_check_run(client, &sent, error);
+    struct program p;
+    int rc = open_program(&p, call, client, options, false, error);
     if (!rc) sdk_stage(call, "submitting", 0, 50);
-    if (!rc) rc = image_run_submit(&run, options, &(struct work_terms){.privacy = options->is_public ? NULL : &privacy}, workload, error);
+    if (!rc) rc = program_submit(&p, &p.options, &(struct work_terms){.privacy = options->is_public ? NULL : &privacy}, workload, error);
     if (!rc) client_privacy_describe(&call->json, &privacy);
-    free(input);
-    local_image_free(&image);
-    image_source_close(&source);
-    return rc;
+    return program_close(&p, rc);
 }
 
 int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
@@ -137,7 +128,7 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .allow_secrets = o->allow_secrets,
                                          .is_public = audience == AUDIENCE_PUBLIC};
     if (audience == AUDIENCE_LOCAL) return run_here(call, client, &run, error);
-    const bool is_image = form != PROGRAM_OTHER || audience == AUDIENCE_PRIVATE;
+    const bool is_image = form != PROGRAM_OTHER || program_is_project(o->program) || audience == AUDIENCE_PRIVATE;
     uint8_t workload[32] = {0};
     char hex[65];
     if (!is_image) sdk_stage(call, "submitting", 0, 50);
@@ -252,13 +243,12 @@ int sdk_deploy(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     struct privacy privacy = {.on = (const char *const *)call->options.on.items, .on_cnt = call->options.on.cnt};
     options.privacy = privacy.on_cnt ? &privacy : NULL;
     struct deployment deployment;
-    struct deploy_run run = {.output = NULL};
+    struct deploy_run run = {.result = NULL};
     int rc = deploy_project(client, call->options.path, &options, &deployment, &run, error);
     if (!rc) deploy_describe(&deployment, &call->json);
-    sdk_give(call, "output", run.output, run.output_len, run.output);
-    sdk_give(call, "log", run.log, run.log_len, run.log);
-    run.output = run.log = NULL;
-    deploy_run_free(&run);
+    const struct dsdn_result *r = call->result = run.result;
+    sdk_give(call, "output", r ? r->output : NULL, r ? r->output_len : 0, NULL);
+    sdk_give(call, "log", r ? r->log : NULL, r ? r->log_len : 0, NULL);
     return rc;
 }
 
@@ -321,9 +311,9 @@ int sdk_status(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     if (o->deployment) return write_deployment(call, client, error);
     int rc = o->workload ? DSDN_OK : write_deployments(call, client, error);
     if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
-    if (!o->workload)
-        write_workloads(&call->json, client);
-    else if (!(rc = client_workloads_find(client, o->workload, workload, error)))
-        (void)client_describe_workload(&call->json, client, workload);
+    if (o->workload) rc = client_workloads_find(client, o->workload, workload, error);
+    if (!rc) rc = client_endings_learn(client, o->workload ? workload : NULL, error);
+    if (!rc && !o->workload) write_workloads(&call->json, client);
+    if (!rc && o->workload) (void)client_describe_workload(&call->json, client, workload);
     return agent_end(client, rc);
 }

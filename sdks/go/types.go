@@ -225,7 +225,7 @@ type Summary struct {
 // WorkloadStatus is the state of a workload.
 type WorkloadStatus struct {
 	ID     string
-	State  string // "queued", "running", "done", "failed" or "cancelled"
+	State  string // "queued", "running", "ended", "done", "failed" or "cancelled"
 	Reason string // why it failed
 }
 

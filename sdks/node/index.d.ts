@@ -195,7 +195,7 @@ export interface Summary {
   conflicts: number;
 }
 
-export interface WorkloadStatus { id: string; state: 'queued' | 'running' | 'done' | 'failed' | 'cancelled'; reason?: string }
+export interface WorkloadStatus { id: string; state: 'queued' | 'running' | 'ended' | 'done' | 'failed' | 'cancelled'; reason?: string }
 
 export interface Result {
   succeeded: boolean;

@@ -18,7 +18,7 @@
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/deploy/deploy.h"
+#include "client/deploy/run.h"
 #include "client/files/manifest.h"
 #include "client/money/faucet.h"
 #include "client/money/rent.h"
@@ -216,20 +216,24 @@ INSTEAD(int, deploy_rollback,
     return scripted_result(why);
 }
 
-INSTEAD(int, deploy_exec,
-        (struct dsdn * a, const struct deploy_options *o, const char *const *arguments, uint32_t cnt,
-         const char *input, struct deploy_run *run, ERROR))
+INSTEAD(int, deploy_exec, (struct dsdn * a, const struct deploy_options *o, struct deploy_run *run, ERROR))
 {
+    const struct dsdn_run_options *given = &o->running->request.run;
+    const int32_t code = (int32_t)scripted("EXIT");
+    struct work_result *r = calloc(1, sizeof *r);
     (void)a;
-    TRACE("exec %s arguments=%u first=%s input=%s", o->name, cnt, cnt ? *arguments : "-", or_dash(input));
-    *run = (struct deploy_run){.output = (uint8_t *)strdup("answer\n"),
-                               .output_len = 7,
-                               .log = (uint8_t *)strdup("remark\n"),
-                               .log_len = 7,
-                               .exit_code = (int32_t)scripted("EXIT"),
-                               .workload = {0xcd},
-                               .failure = DSDN_ERROR_INIT};
-    if (run->exit_code) dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "trapped");
+    TRACE("exec %s arguments=%zu first=%s input=%s", o->name, given->argument_cnt,
+          given->argument_cnt ? *given->arguments : "-", or_dash(given->input));
+    TRACE("memory=%u mode=%d private=%d", given->memory_mb, o->running->request.mode, o->privacy != NULL);
+    r->result = (struct dsdn_result){.output = (const uint8_t *)"answer\n",
+                                     .output_len = 7,
+                                     .log = (const uint8_t *)"remark\n",
+                                     .log_len = 7,
+                                     .exited = code >= 0,
+                                     .exit_code = (uint32_t)code,
+                                     .failure = DSDN_ERROR_INIT};
+    if (code) dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE, "trapped");
+    *run = (struct deploy_run){.workload = {0xcd}, .result = &r->result};
     return scripted_result(why);
 }
 
@@ -409,6 +413,11 @@ static void workloads_get_their_options_and_pass_on_their_status(void **unused)
         {"deploy --rollback n", 0, "Restored the deployment of 1970-01-01T00:01:01Z|!Deployed"},
         {"deploy --at s", 1, "--at is for --rollback"},
         {"exec n x y --input i", 0, "exec n arguments=2 first=x input=i|remark\nanswer"},
+        {"exec n --private --fast --memory 900", 0, "memory=900 mode=2 private=1"},
+        {"deploy --public --on any", 0, "public=1"},
+        {"deploy --public --private", 1, "contradict"},
+        {"deploy --no-wait", 1, "a deployment waits"},
+        {"deploy --rollback n --fast", 1, "--fast"},
         {"EXIT=7 exec n -q", 7, "answer|!remark"},
         {"EXIT=256 exec n --json", 255, "\"ok\":true,\"exit_status\":255|\"exit_code\":256"},
         {"EXIT=-1 exec n --json", 6, "\"exit_code\":null|trapped"},

@@ -17,6 +17,7 @@
 #include "tests/support/empty_program.h"
 #include "client/money/rent.h"
 #include "client/playground/playground.h"
+#include "client/work/result.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/publish/draft.h"
 
@@ -241,14 +242,18 @@ INSTEAD(int, deploy_project,
     TRACE("gateway=%s", or_dash(o->gateway));
     if (scripted("RENTED")) succeeds(agent_begin(a, AGENT_READS, why));
     *d = deployment_of(dir);
-    if (!d->spec.site)
-        *run = (struct deploy_run){.output = (uint8_t *)strdup("answer\n"),
-                                   .output_len = 7,
-                                   .log = (uint8_t *)strdup("note\n"),
-                                   .log_len = 5,
-                                   .ended = true,
-                                   .steps = 6};
-    return run->failure.code = scripted_result(why);
+    const int rc = scripted_result(why);
+    struct work_result *r = d->spec.site ? NULL : calloc(1, sizeof *r);
+    if (!r) return rc;
+    r->result = (struct dsdn_result){.output = (const uint8_t *)"answer\n",
+                                     .output_len = 7,
+                                     .log = (const uint8_t *)"note\n",
+                                     .log_len = 5,
+                                     .exited = true,
+                                     .steps = 6,
+                                     .failure = {.code = rc}};
+    run->result = &r->result;
+    return rc;
 }
 
 INSTEAD(int, deploy_find, (struct dsdn * a, const struct deploy_options *o, struct deployment *d, ERROR))
@@ -325,7 +330,7 @@ static void deployments_are_reported(void **unused)
          "\"outcome\""},
         {"FAILS=INCOMPLETE deploy job", 6, "note\nanswer|!Deployed"},
         {"FAILS=INCOMPLETE deploy job --json", 6,
-         "\"sent_bytes\":5,\"exit_code\":0,\"steps\":6,\"log\":\"note\\n\",\"output\":\"answer\\n\""},
+         "\"sent_bytes\":5,|\"exit_code\":0,\"steps\":6,|\"log\":\"note\\n\",|\"output\":\"answer\\n\""},
         {"status", 0,
          "batch   private 1970-01-02T12:00:00Z|no result, workload cd0{14}\n|dsdn open "
          "private\n|http://site.invalid/\n"},

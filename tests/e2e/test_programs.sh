@@ -101,7 +101,7 @@ order() {
 status_says() { dsdn status "$(cat "$1.number")" -q >status && grep -q "$2" status; }
 # ends_so WORD TEXT: what a user is told about it.
 ends_so() {
-    await status_says "$1" "done by nodes" || fail "$1 has no result: $(dsdn status)"
+    await status_says "$1" "failed on nodes" || fail "$1 has no result: $(dsdn status)"
     dsdn result "$(cat "$1.number")" -q >out 2>err
     [ $? = 6 ] && grep -q "the program $2" err && [ ! -s out ] || fail "$1: $(cat out err)"
 }
@@ -117,7 +117,7 @@ ends_so fork "used up its time"
 
 # ---- they are paid for what it took
 await status_says loop "costs 0" || fail "nobody is paid: $(cat status)"
-grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of CPU time, 0 bytes of output" status || fail "status: $(cat status)"
+grep -q "failed on nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of CPU time, 0 bytes of output" status || fail "status: $(cat status)"
 two_paid() { # the coordinator reads the log in its own time
     paid=$(dsdn-replay query network/coordinator/log --require authorised --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
     [ "$paid" = 2 ]

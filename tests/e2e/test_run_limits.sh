@@ -40,7 +40,7 @@ ends_with() { # TEXT SCRIPT OPTION...
     ends 6 dsdn result "$id"
     says "$1" err
     await is_billed "$id" || { fail "$2 has no receipt"; return; }
-    holds '.details | .state == "done" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= '$((10#$most))
+    holds '.details | .state == "failed" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= '$((10#$most))
 }
 
 ends_with "used up its 300000000 instructions (--seconds 3)" loop.py --seconds 3

@@ -120,7 +120,9 @@ INSTEAD(int, deploy_project,
         o->stage(o->self, s, "");
         assert_true(progress_has(stages[s]));
     }
-    *run = (struct deploy_run){(uint8_t *)strdup(dir), (uint8_t *)strdup("log"), strlen(dir), .log_len = 3};
+    static struct dsdn_result result;
+    result = (struct dsdn_result){.output = (const uint8_t *)dir, .output_len = strlen(dir), .log = (const uint8_t *)"log", .log_len = 3};
+    *run = (struct deploy_run){.result = &result};
     return __wrap_deploy_find(a, o, d, why);
 }
 
