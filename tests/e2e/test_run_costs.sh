@@ -33,6 +33,8 @@ thrown=$(tail -1 out)
 for text in "first differ in line 2" ": $thrown" "was not repeated"; do says "$text" err; done
 [ "$(grep -oE ': [0-9a-f]{32}$' err | sort -u | wc -l)" = 2 ] || fail "two different lines are not shown: $(cat err)"
 [ ! -e kept/thrown ] || fail "a result that is not confirmed has replaced --data"
+is_timed() { [ -n "$(row '.state == 3 and (.second_cpu_ns // 0 | tonumber) > 0')" ]; }
+await is_timed || fail "the second node has stated no time: $(row true)"
 ends 3 dsdn run dice.py --fast --on any
 says "first differ in line 2" err
 
