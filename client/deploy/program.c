@@ -109,7 +109,9 @@ static int take_intent(struct program *p, const struct program_request *r, const
 
     spec = (struct intent_spec){.nodes = (uint8_t)nodes_of(p, r)};
     const int rc = spec.nodes > 1 ? deploy_schedule(p->source.client, &spec, error) : DSDN_OK;
-    o->nodes = spec.nodes;
+    const bool has_trial = !is_image && !r->is_private && p->intent.type == INTENT_BATCH;
+    o->nodes =
+        has_trial && spec.nodes == 1 ? 0 : spec.nodes; /* one node is enough only if the trial finishes */
     return rc;
 }
 
