@@ -31,7 +31,7 @@ dsdn_embed(dsdn_dev ../scripts/dev-run.sh dev_run_script)
 # Images on the bases of a catalog.
 file(GLOB catalog_sources CONFIGURE_DEPENDS catalog/*.c)
 add_library(dsdn_catalog STATIC ${catalog_sources})
-target_link_libraries(dsdn_catalog PUBLIC dsdn_images dsdn_dev)
+target_link_libraries(dsdn_catalog PUBLIC dsdn_images dsdn_dev dsdn_folders PRIVATE PkgConfig::SODIUM)
 
 # Folders in buckets, for `dsdn`.
 file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)

@@ -112,7 +112,7 @@ static int run_here(const struct options *o, const struct dsdn_run_options *run,
     struct options online = *o;
     struct dsdn_options callbacks;
     struct session s;
-    if (!own.repeat && !o->image.publisher && (!o->image.base || image_source_can_build(o->image.base))) {
+    if (!own.repeat && !client_input_count(run) && !o->image.publisher && (!o->image.base || image_source_can_build(o->image.base))) {
         int rc = session_options(&s, o, &callbacks, error);
         return rc ? rc : run_here_with(o, &callbacks, NULL, run, error);
     }

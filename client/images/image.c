@@ -5,7 +5,7 @@
 
 #include <errno.h>
 
-_Static_assert(LOCAL_LAYERS_MAX <= DSDN_IMAGE_LAYERS_MAX, "a local image must fit into a manifest");
+_Static_assert(LOCAL_LAYERS_MAX == DSDN_IMAGE_LAYERS_MAX, "a local image must fit into a manifest");
 
 void local_image_free(struct local_image *image)
 {

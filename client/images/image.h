@@ -19,7 +19,7 @@
 #define LOCAL_TREE_SUFFIX                                                                                    \
     ".tree" /* after the path of a layer: its extracted copy, which is evicted with it */
 
-enum { LOCAL_LAYERS_MAX = 4, LOCAL_NAME_CAP = 64, LOCAL_PLATFORM_CAP = 128 };
+enum { LOCAL_LAYERS_MAX = 8, LOCAL_NAME_CAP = 64, LOCAL_PLATFORM_CAP = 128 };
 
 /* Owned strings.  `items` is NULL, or ends with NULL. */
 struct word_list {

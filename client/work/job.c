@@ -238,7 +238,7 @@ void client_job_close(struct job *j)
 {
     dsdn_workload_end(&j->workload);
     dsdn_wasi_linked_free(&j->linked);
-    free(j->image);
+    client_job_free_image(j->image);
     free(j->unlinked.owned);
     for (int i = 0; i < JOB_PARTS; i++) free(j->parts[i].owned);
 }

@@ -1,5 +1,6 @@
 #include "client/work/run_secrets.h"
 
+#include "client/folders/address.h"
 #include "client/local.h"
 #include "roles/wasm/machine.h"
 #include "sinks/patterns/private_files.h"
@@ -136,6 +137,8 @@ int client_check_run_files(struct outgoing *o, const struct dsdn_run_options *op
     struct word_list folders = {0};
     for (size_t i = 0; options->folders && i < options->folder_cnt; i++) {
         const char *option = options->folders[i], *end = strstr(option, "::");
+        if (!strncmp(option, FOLDER_SCHEME, strlen(FOLDER_SCHEME)))
+            continue; /* none of it leaves this machine */
         add_folder(&folders, option, end ? (size_t)(end - option) : strlen(option));
     }
     if (options->data) add_folder(&folders, options->data, strlen(options->data));

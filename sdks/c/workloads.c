@@ -57,7 +57,7 @@ static int open_program(struct program *p, struct dsdn_sdk_call *call, struct ds
                         struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
-    const bool is_offline = is_local && !o->image_publisher && (!o->base || image_source_can_build(o->base));
+    const bool is_offline = is_local && !client_input_count(options) && !o->image_publisher && (!o->base || image_source_can_build(o->base));
     struct program_request request = {.run = *options,
                                       .images = {.publisher = o->image_publisher, .base = o->base},
                                       .requirements = o->requirements,

@@ -134,9 +134,16 @@ reply private || fail "it did not run with an answer: $(cat out)"
 says "Who may read the program"
 says "it ran privately on 2 nodes"
 
-# ---- nothing remains, even after a crash ----
+# ---- only rented slots keep layers, and nothing remains after a crash ----
 
-await has_no_traces || fail "the marker is in $(traces)"
+sellers=()
+for n in 1 2 3 4 5; do
+    dsdn-replay query "$dev/coordinator/log" --require authorised --table contract --format ndjson --quiet | grep -q "$(id_of $n)" && sellers+=("$n")
+done
+has_traces_only_in_slots() { ! traces | grep -qvE "/node-($(IFS='|' && echo "${sellers[*]}"))/layers/"; }
+await has_traces_only_in_slots || fail "the marker is in $(traces)"
+for n in "${sellers[@]}"; do control kill "$n" && control again "$n"; done
+await has_no_traces || fail "after a restart, the marker is in $(traces)"
 on 0 "$reader" ./echo --no-wait --seconds 600
 await has_traces || fail "the search does not find the layer of a running program"
 control kill "$reader"
