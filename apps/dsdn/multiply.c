@@ -1,5 +1,6 @@
 /* multiply.c: `multiply`, and the result of a matrix product. */
 #include "apps/dsdn/audience.h"
+#include "apps/dsdn/result_bucket.h"
 #include "apps/dsdn/session.h"
 
 #include "client/work/matrix_file.h"
@@ -46,6 +47,7 @@ static int command_multiply(void *options, const struct cli_arguments *arguments
     struct dsdn_result *result;
     struct session s;
     if (arguments->cnt > 2 && (!o->no_wait || o->local)) return dsdn_fail(error, DSDN_E_USAGE, "several products need --no-wait; `dsdn result` fetches each");
+    if (output_is_bucket(o)) return dsdn_fail(error, DSDN_E_USAGE, "a product is written to a file, and not to a bucket");
     int rc = audience_settle_without_private(options, error);
     if (!rc && o->local) rc = refuse_unused(OPTIONS_FOR_NODES, "runs on nodes", error); /* the scope sees only a typed --local */
     if (!rc) rc = check_run_options(o, &m.max_fee, error);

@@ -2,6 +2,8 @@
 #include "apps/dsdn/result.h"
 
 #include "apps/dsdn/deploy.h"
+#include "apps/dsdn/result_bucket.h"
+#include "client/folders/address.h"
 #include "client/local.h"
 #include "client/work/product.h"
 #include "client/work/workloads.h"
@@ -68,7 +70,9 @@ static void on_claimed(const char *folder)
 /* The folder of --data stays claimed until the process exits, so that each run starts with the files of the one before. */
 int check_outputs(const struct options *o, struct dsdn_error *error)
 {
-    int claim, rc = can_write(o->output, error);
+    if (o->wasi.data && folder_is_address(o->wasi.data))
+        return dsdn_fail(error, DSDN_E_USAGE, "--data is a folder of this machine; --output %.200s commits /data to the bucket", o->wasi.data);
+    int claim, rc = output_is_bucket(o) ? run_output_check_address(o->output, error) : can_write(o->output, error);
     if (!rc && o->wasi.data) rc = dsdn_wasi_folder_claim(o->wasi.data, o->quiet ? NULL : on_claimed, &claim, error);
     return rc ? rc : can_write(o->store_after, error);
 }
@@ -88,6 +92,7 @@ int check_program_stays(const struct options *o, const char *program, struct dsd
 /* As with `sort -o`, the output may replace the input, but only if the program has succeeded. */
 static int write_output(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
 {
+    if (output_is_bucket(o)) return write_bucket_output(o, NULL, NULL, r, error);
     bool to_file = o->output && strcmp(o->output, "-") != 0;
     if (to_file && r->failure.code && !o->force && is_same_file(o->output, client_input_path(o->work_input))) {
         answer_warn("warning: the program failed, so its input %s is not replaced; --force replaces it", o->output);
@@ -134,10 +139,12 @@ static void tell_where(const struct session *s, const uint8_t workload[32])
 static int fetch_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error)
 {
     struct dsdn_result *result;
-    int rc = dsdn_get_result(s->client, workload, s->options->store_after || s->options->wasi.data, &result, error);
+    const bool with_store = s->options->store_after || s->options->wasi.data || output_is_bucket(s->options);
+    int rc = dsdn_get_result(s->client, workload, with_store, &result, error);
     note_workload(s, workload);
     if (!rc && s->client->connected) tell_where(s, workload);
     if (!rc && result->has_stderr && !s->options->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
+    if (!rc && !client_product_of(result)) rc = write_bucket_output(s->options, s->client, workload, result, error);
     if (!rc) rc = client_product_of(result) ? write_product(s->options, s->client, result, error) : write_result(s->options, result, error);
     dsdn_free_result(result);
     return rc;
@@ -205,10 +212,10 @@ const struct cli_command result_command = {
     .name = "result",
     .least = 1,
     .most = 1,
-    .usage = "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR] [--refute]",
+    .usage = "result WORKLOAD [-o FILE|dsdn://BUCKET/FOLDER] [--store-after FILE] [--data DIR] [--refute]",
     .doc = "Waits for a workload, downloads its output and verifies it against the log.  WORKLOAD is its ID, or a unique prefix of one\n"
            "of yours.  A matrix product is also checked against its factors; if it is wrong, nothing is written and the status is 3.",
-    .options = {store_after_option, refute_option, data_folder_option, output_option, NETWORK_OPTIONS},
+    .options = {store_after_option, refute_option, data_folder_option, result_output_option, space_option, NETWORK_OPTIONS},
     .run = command_result,
 };
 

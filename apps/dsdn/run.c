@@ -4,6 +4,7 @@
 #include "apps/dsdn/image.h"
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/result.h"
+#include "apps/dsdn/result_bucket.h"
 
 #include "client/deploy/project.h"
 #include "client/deploy/service/service.h"
@@ -150,7 +151,8 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
 {
     uint8_t workload[32] = {0};
     char hex[65];
-    int rc = submit(s, run, workload, error);
+    int rc = check_bucket_output(s->options, s->client, error);
+    if (!rc) rc = submit(s, run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc ? !dsdn_zero32(workload) : s->options->no_wait) note_workload(s, workload);
     if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
@@ -192,7 +194,7 @@ struct dsdn_run_options options_for_run(const struct options *o, const struct cl
                                      .processes = (uint32_t)o->processes,
                                      .memory_mb = (uint32_t)o->memory_mb,
                                      .nodes = (uint32_t)o->nodes,
-                                     .store_wanted = o->store_after != NULL,
+                                     .store_wanted = o->store_after || output_is_bucket(o),
                                      .copies = (uint32_t)o->copies,
                                      .days = (uint32_t)o->days,
                                      .arguments = arguments->items + named,
@@ -251,6 +253,8 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     if (!rc) rc = check_program_stays(o, run.program, error);
     if (!rc) warn_of_unread_input(o, run.program);
     if (!rc && is_runnable_file(run.program)) rc = refuse_options_of_scripts(o, error);
+    if (!rc && own.repeat && output_is_bucket(o)) rc = dsdn_fail(error, DSDN_E_USAGE, "--repeat only checks a run, and writes to no bucket");
+    if (!rc && o->local) rc = check_bucket_output(o, NULL, error);
     if (rc || own.repeat || o->local) return rc ? rc : run_here(o, &run, error);
     rc = session_open(&s, o, error);
     return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));
@@ -294,7 +298,7 @@ const struct cli_command run_command = {
            "and nothing of this machine that you do not name.  Every run needs --public, --private or --local, which say who may read it; on a\n"
            "terminal you are asked otherwise.  The workload ID is printed to standard error.",
     .options = {audience_options, run_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
-                reserve_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                reserve_option, copies_option, result_output_option, space_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = run_scopes,
     .own = &own,
     .run = command_run,

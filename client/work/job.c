@@ -78,7 +78,7 @@ static int load_program(struct job *j, struct dsdn_error *error)
     const struct dsdn_run_options *o = &j->options;
     if (o->store || o->store_bytes || o->store_wanted)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--store and --store-after are for WebAssembly; this is a Linux program");
+                         "--store and --store-after are for WebAssembly; this is a Linux program, which has no /data for a bucket either");
     if (o->steps) return client_job_refuse_unused("--steps", "WebAssembly", error);
     /* Two nodes: nobody can judge one alone. */
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_VM,
