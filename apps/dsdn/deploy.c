@@ -7,6 +7,7 @@
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/result.h"
+#include "apps/dsdn/result_bucket.h"
 #include "client/deploy/service/service.h"
 #include "client/key_backup.h"
 #include "sinks/exec/wasi/envelope.h"
@@ -183,6 +184,7 @@ static int choose_run(struct run_choice *c, const struct options *o, const struc
     c->running.node_option = cli_first_typed("--fee --nodes --auction --contract --no-wait");
     run.program = NULL;
     if (!rc) rc = check_run_options(o, &run.max_fee, error);
+    if (!rc) rc = check_bucket_output(o, NULL, error);
     struct options settled = *o;
     settled.is_private = !o->local && (o->is_private || o->on.cnt);
     return rc ? rc : request_for_run(&settled, &run, &c->running.request, error);
@@ -442,7 +444,7 @@ static const struct cli_scope exec_scopes[] = {
     {.options = NULL}};
 
 #define OPTIONS_OF_RUN \
-    program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option, reserve_option, output_option
+    program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option, reserve_option, result_output_option
 
 const struct cli_command deploy_command = {
     .name = "deploy",

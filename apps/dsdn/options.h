@@ -59,6 +59,10 @@ struct options {
         bool fast, exact, refresh;
     } image;
     struct {
+        const char *address, *max_cost;
+        uint32_t group; /* 0: not given */
+    } each;
+    struct {
         const char *id;
         bool all, deleted, bypass;
     } versions;

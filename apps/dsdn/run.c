@@ -5,6 +5,7 @@
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/result.h"
 #include "apps/dsdn/result_bucket.h"
+#include "apps/dsdn/run_each.h"
 
 #include "client/deploy/project.h"
 #include "client/deploy/service/service.h"
@@ -130,7 +131,7 @@ static int run_here(const struct options *o, const struct dsdn_run_options *run,
 
 struct work_terms terms_for_run(const struct options *o)
 {
-    return (struct work_terms){.auction = o->market.auction, .contract = o->market.contract, .model = own.model};
+    return (struct work_terms){.auction = o->market.auction, .contract = o->market.contract, .model = own.model, .ceiling = max_cost_of(o)};
 }
 
 static int submit(const struct session *s, const struct dsdn_run_options *run, uint8_t workload[32], struct dsdn_error *error)
@@ -249,7 +250,8 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     if (!has_program || (own.model && o->local)) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
     struct dsdn_run_options run = options_for_run(o, arguments);
     struct session s;
-    rc = check_run_options(o, &run.max_fee, error);
+    rc = check_each_options(o, error);
+    if (!rc) rc = check_run_options(o, &run.max_fee, error);
     if (!rc) rc = check_program_stays(o, run.program, error);
     if (!rc) warn_of_unread_input(o, run.program);
     if (!rc && is_runnable_file(run.program)) rc = refuse_options_of_scripts(o, error);
@@ -257,6 +259,7 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     if (!rc && o->local) rc = check_bucket_output(o, NULL, error);
     if (rc || own.repeat || o->local) return rc ? rc : run_here(o, &run, error);
     rc = session_open(&s, o, error);
+    if (!rc && o->each.address) return session_close(&s, run_each(&s, &run, error));
     return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));
 }
 
@@ -280,6 +283,9 @@ static const struct cli_scope run_scopes[] = {
     {.options = "--requirements --base --refresh", .not_with = "--model"},
     {.options = "--yes", .only_with = "--private --on"},
     {.options = "--output --store-after", .not_with = "--no-wait"},
+    {.options = "--group", .only_with = "--each"},
+    {.options = "--no-wait --data --store --store-after --auction --model --repeat", .not_with = "--each"},
+    {.options = "--max-cost", .not_with = "--local --repeat"},
     {.options = NULL}};
 
 const struct cli_command run_command = {
@@ -290,6 +296,7 @@ const struct cli_command run_command = {
              "run PROGRAM ... [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\n"
              "run SCRIPT.py|SCRIPT.js|docker://IMAGE|oci:FOLDER ... [--fast] [-- ARGUMENT...]\n"
              "run FOLDER ... [--fast] [-- ARGUMENT...]\n"
+             "run SCRIPT|FOLDER|IMAGE ... --each dsdn://BUCKET/FOLDER [--group N] -o dsdn://BUCKET/FOLDER\n"
              "run PROGRAM --public --auction | --contract ID\n"
              "run --model ID ... [--input FILE] [-- ARGUMENT...]\n"
              "run --repeat WORKLOAD",
@@ -297,7 +304,7 @@ const struct cli_command run_command = {
            "a container image, a WebAssembly module, a static Linux binary, or a tar archive with /main.  It gets --input as standard input,\n"
            "and nothing of this machine that you do not name.  Every run needs --public, --private or --local, which say who may read it; on a\n"
            "terminal you are asked otherwise.  The workload ID is printed to standard error.",
-    .options = {audience_options, run_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
+    .options = {audience_options, run_options, each_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
                 reserve_option, copies_option, result_output_option, space_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = run_scopes,
     .own = &own,

@@ -19,7 +19,8 @@ enum { EXACT_LAYERS = 4 }; /* the machine of an exact run has places for these *
 static int begin(struct program *p, const struct program_request *r, const struct dsdn_options *callbacks,
                  struct dsdn *client, struct dsdn_error *error)
 {
-    *p = (struct program){.options = r->run, .run = {.source = &p->source, .mode = r->mode}};
+    *p = (struct program){.options = r->run,
+                          .run = {.source = &p->source, .mode = r->mode, .space = r->space}};
     p->options.struct_size = sizeof p->options;
     p->options.is_public = !r->is_local && !r->is_private;
     const int rc = image_source_open(&p->source, &r->images, callbacks, client, error);

@@ -26,6 +26,7 @@ struct program_request {
     bool force;                /* what looks secret is sent */
     bool is_of_library;        /* `force` is then the option allow_secrets */
     uint32_t spare_layers;     /* that the caller adds to each run */
+    uint32_t space;            /* of the buckets that it reads */
 };
 
 /* It must not move while it is open. */
