@@ -51,7 +51,7 @@ says "$days days were read"
 
 # ---- the colleague gets the result, and not the data
 mkdir colleague && cp "$DSDN_HOME/network" "$dev/genesis.json" colleague
-ends 0 dsdn init --home colleague
+ends 0 dsdn init --force --home colleague
 colleague=$(dsdn address --home colleague)
 export colleague
 step "Share the result" 1 '; echo "$link"'
