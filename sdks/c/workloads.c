@@ -58,7 +58,8 @@ static int open_program(struct program *p, struct dsdn_sdk_call *call, struct ds
 {
     const struct sdk_options *o = &call->options;
     const bool is_offline = is_local && !client_input_count(options) && !o->image_publisher && (!o->base || image_source_can_build(o->base));
-    struct program_request request = {.run = *options,
+    struct program_request request = {.space = call->sdk->space,
+                                      .run = *options,
                                       .images = {.publisher = o->image_publisher, .base = o->base},
                                       .requirements = o->requirements,
                                       .image_option = o->mode ? o->mode : o->base ? "base" : NULL,
