@@ -14,6 +14,7 @@
 #ifndef DSDN_SINKS_BUCKETS_LISTING_H
 #define DSDN_SINKS_BUCKETS_LISTING_H
 
+#include "log/source.h"
 #include "sinks/buckets/space.h"
 
 #define LISTING_MAGIC "DSDNLIST"

@@ -214,8 +214,6 @@ int stock_step(struct bucket_survey *v, struct dsdn_error *error)
     int rc;
     if (v->stocked) return DSDN_OK;
     if (!v->map) {
-        /* Merges must go on even if the index is lost, and its pins are of no use then. */
-        if (bucket_pins_read(v->bucket, &v->head, &v->pins, error) == DSDN_E_AGAIN) return DSDN_E_AGAIN;
         if ((rc = examine_volumes(v, error)) || (rc = map_blocks(v->bucket, &v->head, mark_loose, v, error))) return rc;
         if (v->head.generation) mark_loose(v, (struct bucket_span){bucket_root_pack(v->history.head.root), 0, 0});
         if (!(v->map = map_cursor_new(v->bucket, &v->head))) return merge_fail_memory(error);
