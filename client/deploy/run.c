@@ -209,7 +209,10 @@ static int find_machine(struct program *p, struct dsdn_error *error)
 {
     struct local_layer machine;
     if (p->run.mode == DSDN_IMAGE_PREFERS_FAST) return DSDN_OK;
-    return image_source_machine(&p->source, dsdn_machine_fit((uint64_t)p->options.memory_mb << 20), &machine, error);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = image_source_machine(&p->source, dsdn_machine_fit((uint64_t)p->options.memory_mb << 20), &machine, &why);
+    if (rc != DSDN_E_NOT_FOUND || strstr(why.message, "--fast")) return rc ? client_fail(error, &why) : DSDN_OK;
+    return dsdn_fail(error, rc, "%.300s, or add --fast, which needs no emulation", why.message);
 }
 
 /* *crash is set only if the program has failed. */
