@@ -53,7 +53,7 @@ refuses 2 'no deployment named "My Job"' dsdn exec "My Job"
 mkdir short
 printf '\0asm\1\0\0\0\1\177' >short/cut.wasm
 refuses 4 "truncated or damaged (file cut.wasm" dsdn deploy short
-refuses 2 '`dsdn deploy` builds and runs a project' dsdn run short --local
+refuses 4 "cut.wasm" dsdn run short --local
 refuses 2 "--dir gives a folder" dsdn run short/cut.wasm --local --input short
 refuses 1 'a deployment cannot be named "x"' dsdn deploy short --name x
 refuses 1 "--public" dsdn upload --encrypt --public draft/index.html
