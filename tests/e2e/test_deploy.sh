@@ -194,7 +194,7 @@ programs() {
     server=
     ends 7 dsdn exec app -- 7
     says "handler ran on this machine" err
-    refuses 6 "used up its steps: type web_app allows 200000000" dsdn exec app -- spin
+    refuses 6 "used up its steps: the limit was --steps 200000000" dsdn exec app -- spin
 
     # The gateway has loaded the handler, and must notice that it is replaced.
     sed -i 's/%s %s %s /%s %s %s v2/' app/main.c
