@@ -59,10 +59,6 @@ struct options {
         bool fast, exact, refresh;
     } image;
     struct {
-        const char *address, *max_cost;
-        uint32_t group; /* 0: not given */
-    } each;
-    struct {
         const char *id;
         bool all, deleted, bypass;
     } versions;
@@ -74,8 +70,7 @@ struct options {
     const char *ingress; /* URL; NULL: a gateway on this machine */
     bool encrypt, yes, follow;
     bool json, dry_run, deletes, checksum, no_ignore, recursive, allow_empty, allow_secrets, keep_others;
-    struct cli_list on; /* who may read a private run */
-    bool is_public, is_private, force, quiet, all, long_form, local, no_wait;
+    bool is_public, force, quiet, all, long_form, local, no_wait;
 };
 
 #define AT(field) offsetof(struct options, field)
