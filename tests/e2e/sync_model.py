@@ -33,10 +33,13 @@ def start(home, *arguments):
 
 
 def finish(process, allowed=(0,)):
+    """The status, and the details with the number of the last batch that the command has read."""
     out, err = process.communicate()
     assert process.returncode in allowed, (process.args, process.returncode, out, err)
     assert process.returncode != REFUSED or b"--delete would remove" in out + err, (out, err)
-    return process.returncode, json.loads(out).get("details") or {}
+    report = json.loads(out)
+    batch = ((report.get("audit") or {}).get("batch") or {}).get("sequence", 0)
+    return process.returncode, {**(report.get("details") or {}), "batch": batch, "warnings": report["summary"]["warnings"]}
 
 
 def actions(details):
@@ -104,8 +107,18 @@ class Model:
         print(machine.home, *command)
         return command, PATTERNS.get(pattern, lambda name: False)
 
-    def check_nothing_lost(self):
-        entries = finish(start("observer", "ls", "-r", self.address))[1]["entries"]
+    def observe(self, batch):
+        """If the DA node stalls for some seconds, `ls` warns and shows an older state, which says nothing about a later write."""
+        for _ in range(60):
+            listing = finish(start("observer", "ls", "-r", self.address))[1]
+            if listing["batch"] >= batch and not listing["warnings"]:
+                return listing["entries"]
+            print("    the observer is behind:", listing["batch"], batch, listing["warnings"])
+            time.sleep(1)
+        raise AssertionError(("the observer never reaches batch", batch))
+
+    def check_nothing_lost(self, batch=0):
+        entries = self.observe(batch)
         self.bucket = {e["name"].replace("\ufffde9", "\udce9"): e["etag"] for e in entries if not e["name"].endswith("/")}
         held = set(self.bucket.values())
         assert self.stored & self.wanted <= held, ("gone from the bucket", self.stored & self.wanted - held)
@@ -126,7 +139,7 @@ class Model:
         assert not done or "failed" not in dict(actions(details)), details
         self.seconds[uploads] = time.monotonic() - began
         print("   ", status, ascii(actions(details)))
-        self.check_nothing_lost()
+        self.check_nothing_lost(details["batch"])
         local, remote = current(read_tree(machine.folder)), current(self.bucket)
         assert not settled or (predicted, actions(plan)) == (status, actions(details)), ("the dry run said", predicted, plan)
         for name in NAMES:
@@ -138,7 +151,7 @@ class Model:
             if not done or excluded(name):
                 continue
             if uploads and local.get(name) in self.wanted:
-                assert local[name] in self.stored, name
+                assert local[name] in self.stored, (name, status, details, self.bucket)
             if settled and not status and (deletes or (not uploads and name in remote)):
                 assert local.get(name) == remote.get(name), name
             if settled and local.get(name) == remote.get(name):
@@ -158,9 +171,11 @@ class Model:
         self.check_nothing_lost()
 
     def race(self):
-        for process in [start(m.home, *self.command(m, True)[0]) for m in self.machines]:
-            print("    at once:", ascii(actions(finish(process, (0, REFUSED, INCOMPLETE))[1])))
-        self.check_nothing_lost()
+        processes = [start(m.home, *self.command(m, True)[0]) for m in self.machines]
+        results = [finish(process, (0, REFUSED, INCOMPLETE))[1] for process in processes]
+        for details in results:
+            print("    at once:", ascii(actions(details)))
+        self.check_nothing_lost(max(details["batch"] for details in results))
 
     def forget(self, machine):
         print(machine.home, "loses its state")
@@ -180,9 +195,8 @@ class Model:
         self.sync(self.machines[0], True)
         for _ in range(steps):
             self.step()
-        for machine in self.machines:
-            finish(start(machine.home, "sync", str(machine.folder), self.address))
-        self.check_nothing_lost()
+        batches = [finish(start(m.home, "sync", str(m.folder), self.address))[1]["batch"] for m in self.machines]
+        self.check_nothing_lost(max(batches))
         for name, content in self.bucket.items():
             if content in self.wanted:
                 key = name.replace("\udce9", "\ufffde9")
