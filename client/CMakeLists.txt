@@ -31,7 +31,7 @@ dsdn_embed(dsdn_dev ../scripts/dev-run.sh dev_run_script)
 # Images on the bases of a catalog.
 file(GLOB catalog_sources CONFIGURE_DEPENDS catalog/*.c)
 add_library(dsdn_catalog STATIC ${catalog_sources})
-target_link_libraries(dsdn_catalog PUBLIC dsdn_images dsdn_dev)
+target_link_libraries(dsdn_catalog PUBLIC dsdn_images dsdn_dev dsdn_folders PRIVATE PkgConfig::SODIUM)
 
 # Folders in buckets, for `dsdn`.
 file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
@@ -51,7 +51,7 @@ target_link_libraries(dsdn_wallet PUBLIC dsdn_client)
 # Projects and their deployments.
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
-file(GLOB deploy_sources CONFIGURE_DEPENDS deploy/*.c deploy/service/*.c backup/*.c)
+file(GLOB deploy_sources CONFIGURE_DEPENDS deploy/*.c deploy/each/*.c deploy/service/*.c backup/*.c)
 add_library(dsdn_deploy STATIC ${deploy_sources})
 target_link_libraries(dsdn_deploy PUBLIC dsdn_catalog dsdn_client dsdn_folders dsdn_handler PRIVATE PkgConfig::YAML PkgConfig::SQLITE OpenSSL::Crypto)
 

@@ -4,6 +4,8 @@
 #include "client/explain.h"
 #include "client/folders/folders.h"
 #include "client/work/draw.h"
+#include "client/work/trial.h"
+#include "client/work/endings.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
 #include "roles/storage/chunk.h"
@@ -294,7 +296,8 @@ static void put_execution(struct dsdn_text *t, const struct dsdn_state *s, const
 
 bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, const uint8_t workload[32])
 {
-    static const char *const states[] = {"queued", "running", "done", "failed", "cancelled"};
+    static const char *const states[] = {"queued", "running", NULL, "failed", "cancelled"};
+    static const char *const endings[] = {[REPORT_UNSEEN] = "ended", [REPORT_SUCCEEDED] = "done", [REPORT_FAILED] = "failed"};
     const struct dsdn_state *s = client->connected ? follower_state(&client->follower) : NULL;
     uint32_t row = s ? dsdn_workload_find(s, workload) : DSDN_NO_ROW;
     client_describe_id(t, "id", workload);
@@ -303,7 +306,8 @@ bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, co
     uint32_t execution = w->state == DSDN_WORK_DONE ? dsdn_execution_find(s, workload) : DSDN_NO_ROW;
     const uint8_t *nodes[3] = {w->node};
     uint32_t node_cnt = execution != DSDN_NO_ROW ? dsdn_work_finders(w, dsdn_execution_at(s, execution), nodes) : w->state == DSDN_WORK_ASSIGNED;
-    dsdn_text_member_string(t, "state", states[w->state]);
+    const struct work_ending ending = client_ending_of(client, workload);
+    dsdn_text_member_string(t, "state", w->state == DSDN_WORK_DONE ? endings[ending.kind] : states[w->state]);
     dsdn_text_member_string(t, "kind", report_workload_kind(w));
     if (w->kind == DSDN_WORK_IMAGE) dsdn_text_member_string(t, "mode", dsdn_work_exact(w) ? "exact" : "fast");
     dsdn_text_member_string(t, "pricing", w->pricing == DSDN_PRICING_AUCTION ? "auction" : w->pricing == DSDN_PRICING_CONTRACT ? "contract" : "tariff");
@@ -320,8 +324,11 @@ bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, co
     client_describe_time(t, "time_ms", report_workload_time(s, w));
     client_describe_id(t, "program_hash", w->program);
     if (execution != DSDN_NO_ROW) put_execution(t, s, w, dsdn_execution_at(s, execution), node_cnt);
+    if (ending.kind == REPORT_FAILED) dsdn_text_member_string(t, "reason", ending.words);
     if (w->state > DSDN_WORK_DONE) dsdn_text_member_string(t, "reason", report_workload_reason(NULL, s, w));
-    if (client_draw_confirm(client->options.home, s, workload, NULL) == DSDN_E_PROOF) client_describe_bool(t, "unconfirmed", true);
+    if (client_draw_confirm(client->options.home, s, workload, NULL) == DSDN_E_PROOF ||
+        client_trial_compare(client->options.home, s, workload, NULL) == DSDN_E_PROOF)
+        client_describe_bool(t, "unconfirmed", true);
     return true;
 }
 

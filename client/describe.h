@@ -64,7 +64,7 @@ void client_describe_rent(struct dsdn_text *t, const struct dsdn_rent_info *rent
 void client_describe_submitted(struct dsdn_text *t, const struct dsdn_submitted *submitted);
 
 /* client_describe_workload reads the client's state, so it needs a call in progress (agent_begin) or one that has just succeeded.  It writes
- * id, state ("queued", "running", "done", "failed" or "cancelled"), kind, submitter, attempts, nodes, steps_max, time_ms and
+ * id, state ("queued", "running", "ended", "done", "failed" or "cancelled"), kind, submitter, attempts, nodes, steps_max, time_ms and
  * program_hash; for one that is done also steps, output_bytes, output_hash, receipt and cost; for one that failed, reason;
  * and unconfirmed (true) if the sequencer may have chosen the nodes that agreed.
  * False, and only `id`: the log does not have it. */

@@ -303,7 +303,7 @@ struct dsdn_run_options {
     bool store_wanted;         /* fail before anything is paid if the program cannot return a store */
     uint64_t steps;            /* WebAssembly: instruction limit; default 10^10 */
     uint32_t seconds, processes, memory_mb; /* Linux: default 60, 1 and 256 */
-    uint32_t nodes;                         /* that must agree on the result, 1 to 3; default 1, Linux 2 */
+    uint32_t nodes;                         /* that must agree on the result, 1 to 3; default 2, or 1 after a finished trial */
     uint64_t max_fee;                       /* default: the cost of running up to the limits */
     uint32_t copies, days;                  /* for the three files, which are stored as public files */
 
@@ -317,13 +317,15 @@ struct dsdn_run_options {
     const char *const *folders;     /* DIR, which is read-only at /in, or DIR::/PATH */
     size_t argument_cnt, environment_cnt, folder_cnt;
     const char *data; /* a folder that becomes /data; it need not exist.  See dsdn_save_data */
-    const char *seed; /* any text; the random bytes depend only on it */
-    uint64_t start_s; /* where the program's clock starts, in seconds since 1970; default 2026-01-01 */
+    const char *seed; /* any text; the random bytes depend only on it.  Default: a fresh seed for each run */
+    uint64_t start_s; /* where the program's clock starts, in seconds since 1970; default now */
     size_t reserve_mb; /* of the program's 64 MiB, for /tmp and the names of files; default 4 */
     bool allow_secrets; /* submit also what the check for secrets would refuse (docs/reference/deploy.md#secrets) */
+    bool is_public;     /* anybody may read the program, all that it gets, and its result */
 };
 
-/* dsdn_run_workload uploads the files and returns once the workload is in the log.  If it fails and `workload` is not all zeros,
+/* dsdn_run_workload uploads the files and returns once the workload is in the log.  It makes only public runs, so it fails with
+ * USAGE without `is_public`; the SDK (dsdn_sdk.h) also has private and local ones.  If it fails and `workload` is not all zeros,
  * the workload was submitted and may still run. */
 int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error);
 
@@ -343,7 +345,8 @@ struct dsdn_result {
 };
 
 /* dsdn_get_result waits for a workload, downloads its result and verifies it against the log.  The store is downloaded only
- * with `with_store`.  INCOMPLETE: the workload ended without a result, or the timeout passed. */
+ * with `with_store`.  INCOMPLETE: the workload ended without a result, or the timeout passed.  PROOF: the result is false, since
+ * the trial before its submission had another one. */
 int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_store, struct dsdn_result **result,
                     struct dsdn_error *error);
 void dsdn_free_result(struct dsdn_result *result); /* accepts NULL */

@@ -10,9 +10,13 @@
 
 #define DSDN_GUEST_MAGIC   "DSDNJOB"
 #define DSDN_GUEST_VERSION 1u
+/* Of a job that has more than DSDN_GUEST_FIRST_LAYERS, so that an older guest refuses it. */
+#define DSDN_GUEST_VERSION_OF_MORE_LAYERS 2u
+/* Also all that an exact machine can have, because its snapshot fixes the number of its devices. */
+#define DSDN_GUEST_FIRST_LAYERS 4u
 
 #define DSDN_GUEST_USER       1000u /* user and group of the command, and of every file in a layer */
-#define DSDN_GUEST_LAYERS_MAX 4u
+#define DSDN_GUEST_LAYERS_MAX 8u
 #define DSDN_GUEST_LAYERS     "/layers" /* layer N is mounted at /layers/N; 0 is the lowest */
 #define DSDN_GUEST_STORE      "/store"  /* where the disk of a service is mounted */
 
@@ -41,7 +45,7 @@ struct dsdn_guest_job {
     uint32_t version, flags;
     uint64_t start_ns; /* the clock of an exact run, since 1970 */
     uint8_t seed[32];  /* the entropy of an exact run */
-    uint64_t layer_bytes[DSDN_GUEST_LAYERS_MAX];
+    uint64_t layer_bytes[DSDN_GUEST_FIRST_LAYERS];
     uint64_t memory_bytes, disk_bytes;
     uint32_t tasks, processors;
     uint32_t deadline_ms; /* 0: none */
@@ -49,7 +53,14 @@ struct dsdn_guest_job {
     uint32_t argument_cnt, environment_cnt;
     uint32_t files_len, stdin_len, store_len;
     uint32_t data_mb; /* the limit of /data on its disk; 0: it needs none */
+    uint64_t more_layer_bytes[DSDN_GUEST_LAYERS_MAX - DSDN_GUEST_FIRST_LAYERS];
 };
+
+static inline uint64_t dsdn_guest_layer_bytes(const struct dsdn_guest_job *job, uint32_t layer)
+{
+    return layer < DSDN_GUEST_FIRST_LAYERS ? job->layer_bytes[layer]
+                                           : job->more_layer_bytes[layer - DSDN_GUEST_FIRST_LAYERS];
+}
 
 enum dsdn_guest_ending {
     DSDN_GUEST_RUNNING,
@@ -88,7 +99,7 @@ struct dsdn_guest_window {
     uint8_t store[DSDN_GUEST_STORE_MAX]; /* before the run, and after it */
 };
 
-_Static_assert(sizeof(struct dsdn_guest_job) == 144, "the layout of docs/formats/guest.md");
+_Static_assert(sizeof(struct dsdn_guest_job) == 176, "the layout of docs/formats/guest.md");
 _Static_assert(sizeof(struct dsdn_guest_window) <= DSDN_GUEST_WINDOW_BYTES, "the window holds all parts");
 
 #endif

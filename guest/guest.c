@@ -61,7 +61,7 @@ bool guest_refuse_file(struct guest *g, const char *path)
 static bool read_job(struct guest *g)
 {
     if (memcmp(g->job.magic, DSDN_GUEST_MAGIC, sizeof g->job.magic) != 0 ||
-        g->job.version != DSDN_GUEST_VERSION)
+        (g->job.version != DSDN_GUEST_VERSION && g->job.version != DSDN_GUEST_VERSION_OF_MORE_LAYERS))
         return errno = EPROTONOSUPPORT, guest_fail(g, "the job is of another release");
     /* A service keeps Python's random hashes, which protect it from its visitors. */
     const char *const defaults[] = {

@@ -30,7 +30,7 @@ static inline uint64_t dsdn_guest_layer_offset(const struct dsdn_guest_job *job,
 {
     uint64_t offset = 0;
     for (uint32_t i = 0; i < layer; i++)
-        offset += (job->layer_bytes[i] + DSDN_GUEST_LAYER_ALIGN - 1) & ~(DSDN_GUEST_LAYER_ALIGN - 1);
+        offset += (dsdn_guest_layer_bytes(job, i) + DSDN_GUEST_LAYER_ALIGN - 1) & ~(DSDN_GUEST_LAYER_ALIGN - 1);
     return offset;
 }
 

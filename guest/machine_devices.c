@@ -67,7 +67,7 @@ static bool find_region(uint64_t address, unsigned *region)
 static bool mount_layer(const struct dsdn_guest_job *job, uint32_t layer, unsigned region, int disk)
 {
     struct blkpg_partition partition = {.start = (long long)dsdn_guest_layer_offset(job, layer),
-                                        .length = (long long)job->layer_bytes[layer],
+                                        .length = (long long)dsdn_guest_layer_bytes(job, layer),
                                         .pno = (int)layer + 1};
     struct blkpg_ioctl_arg add = {.op = BLKPG_ADD_PARTITION, .datalen = sizeof partition, .data = &partition};
     char device[PATH_CAP], folder[PATH_CAP];

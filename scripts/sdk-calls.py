@@ -31,7 +31,7 @@ def one_round(net: dsdn.Client, program: Path) -> Iterator[Step]:
     submitted: list[dsdn.Workload] = []
 
     def run() -> bool:
-        submitted.append(net.run(program, [name], input=f"a {name}".encode()))
+        submitted.append(net.run(program, [name], audience="public", input=f"a {name}".encode()))
         return True
 
     def flush() -> bool:

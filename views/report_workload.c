@@ -56,7 +56,7 @@ uint64_t report_workload_forfeit(const struct dsdn_state *s, const struct dsdn_r
 }
 
 /* Of how a program ended the log knows only whether it used up its steps. */
-static void tell_done(const struct report *r, const struct dsdn_row_workload *w, const char *id)
+static void tell_done(const struct report *r, const struct dsdn_row_workload *w, enum report_ending ending, const char *id)
 {
     const struct dsdn_state *s = r->state;
     char paid[CLI_TOKENS_LEN], nodes[NODES_LEN], run[REPORT_RUN_LEN];
@@ -66,17 +66,21 @@ static void tell_done(const struct report *r, const struct dsdn_row_workload *w,
     unsigned long long steps = result->instructions, bytes = result->output_bytes;
     uint32_t cnt = name_nodes(w, result, nodes);
     const char *by = cnt > 1 ? TR(r, "nodes") : TR(r, "node");
-    if (report_image_run(r, w, run))
-        report_line(r, dsdn_work_exact(w) && steps == w->steps_max ? TR(r, "%s  reached its limit (--seconds); %s, %s of output") : TR(r, "%s  done; %s, %s of output"),
-                    id, run, TR_COUNTED(r, bytes, "byte", "bytes"));
+    const char *how = ending == REPORT_SUCCEEDED ? TR(r, "done") : ending == REPORT_FAILED ? TR(r, "failed") : TR(r, "ended");
+    const char *where = ending == REPORT_SUCCEEDED ? TR(r, "done by") : ending == REPORT_FAILED ? TR(r, "failed on") : TR(r, "ended on");
+    const bool is_image = report_image_run(r, w, run);
+    if (is_image && dsdn_work_exact(w) && steps == w->steps_max)
+        report_line(r, TR(r, "%s  reached its limit (--seconds); %s, %s of output"), id, run, TR_COUNTED(r, bytes, "byte", "bytes"));
+    else if (is_image)
+        report_line(r, TR(r, "%s  %s; %s, %s of output"), id, how, run, TR_COUNTED(r, bytes, "byte", "bytes"));
     else if (w->kind != DSDN_WORK_WASM)
-        report_line(r, TR(r, "%s  done by %s %s: %llu ms of CPU time, %s of output"), id, by, nodes,
+        report_line(r, TR(r, "%s  %s %s %s: %llu ms of CPU time, %s of output"), id, where, by, nodes,
                  steps / 1000000, TR_COUNTED(r, bytes, "byte", "bytes"));
     else if (steps > w->steps_max)
         report_line(r, TR(r, "%s  reached its limit of %s (--steps) on %s %s, and has no output"), id,
                  TR_COUNTED(r, w->steps_max, "step", "steps"), by, nodes);
     else
-        report_line(r, TR(r, "%s  done by %s %s: %s, %s of output"), id, by, nodes, TR_COUNTED(r, steps, "step", "steps"),
+        report_line(r, TR(r, "%s  %s %s %s: %s, %s of output"), id, where, by, nodes, TR_COUNTED(r, steps, "step", "steps"),
                     TR_COUNTED(r, bytes, "byte", "bytes"));
     if (receipt == DSDN_NO_ROW) return;
     const struct dsdn_row_receipt *bill = dsdn_receipt_at(s, receipt);
@@ -117,7 +121,7 @@ uint64_t report_workload_time(const struct dsdn_state *s, const struct dsdn_row_
     return w->done_ms ? w->done_ms : w->end_ms - (stays < w->end_ms ? stays : w->end_ms);
 }
 
-void report_workload(const struct report *r, const struct dsdn_row_workload *w, const char *program, const char *input)
+static void tell(const struct report *r, const struct dsdn_row_workload *w, enum report_ending ending, const char *program, const char *input)
 {
     char id[65], node[17], date[REPORT_DATE_LEN];
     dsdn_hex_encode(w->workload, 32, id);
@@ -134,9 +138,19 @@ void report_workload(const struct report *r, const struct dsdn_row_workload *w, 
         report_line(r, TR(r, "%s  running on node %s, deadline %s"), id, node,
                     report_date(r->words, dsdn_clock_wall(r->state, dsdn_work_due(r->state, w)), date));
     else if (w->state == DSDN_WORK_DONE)
-        tell_done(r, w, id);
+        tell_done(r, w, ending, id);
     else
         report_line(r, "%s  %s", id, report_workload_reason(r->words, r->state, w));
     report_line(r, "  %s %s%s%s%s%s", w->done_ms ? TR(r, "ended") : TR(r, "submitted"),
                 report_date(r->words, report_workload_time(r->state, w), date), *program ? "  " : "", program, *input ? " < " : "", input);
+}
+
+void report_workload(const struct report *r, const struct dsdn_row_workload *w, const char *program, const char *input)
+{
+    tell(r, w, REPORT_UNSEEN, program, input);
+}
+
+void report_workload_seen(const struct report *r, const struct dsdn_row_workload *w, enum report_ending ending, const char *program, const char *input)
+{
+    tell(r, w, ending, program, input);
 }

@@ -10,6 +10,13 @@ enum { REPORT_RUN_LEN = 200 };
  * with a result. */
 bool report_image_run(const struct report *r, const struct dsdn_row_workload *w, char out[REPORT_RUN_LEN]);
 
+/* How the program of a completed workload has ended, which the log does not say. */
+enum report_ending { REPORT_UNSEEN, REPORT_SUCCEEDED, REPORT_FAILED };
+
+/* report_workload for somebody who has seen its result. */
+void report_workload_seen(const struct report *r, const struct dsdn_row_workload *w, enum report_ending ending,
+                          const char *program, const char *input);
+
 /* report_workload_failure, with the endings that only an image has. */
 const char *report_workload_reason(report_words *words, const struct dsdn_state *s,
                                    const struct dsdn_row_workload *w);

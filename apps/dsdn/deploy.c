@@ -3,21 +3,29 @@
 
 #include "apps/cli/confirm.h"
 #include "apps/dsdn/answer.h"
+#include "apps/dsdn/image.h"
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/privacy.h"
+#include "apps/dsdn/result.h"
+#include "apps/dsdn/result_bucket.h"
 #include "client/deploy/service/service.h"
 #include "client/key_backup.h"
+#include "sinks/exec/wasi/envelope.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+/* Those of `dsdn run` that a site or a service cannot use. */
+#define RUN_OPTIONS                                                                                                                       \
+    "--dir --env --seed --time --steps --seconds --processes --memory --nodes --store --store-after --data --reserve --output --fast --exact " \
+    "--base --image-publisher --requirements --fee --auction --contract --local --no-wait"
+
 /* Options that only this file reads. */
 static struct {
     bool rollback, verbose;
     uint32_t port;
-    struct cli_list on;
 } own;
 
 static bool ask(void *self, const char *question)
@@ -154,22 +162,50 @@ int print_deployment_log(struct session *s, const char *name, bool follow, struc
 
 /* ---- runs ---- */
 
+/* The options of `dsdn run`, for the program of a deployment. */
+struct run_choice {
+    struct deploy_running running;
+    struct privacy privacy;
+    struct options online; /* for the session, which needs the network even with --local */
+    char option[40];
+};
+
+/* The first argument names the deployment or its folder. */
+static int choose_run(struct run_choice *c, const struct options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const char *typed = cli_first_typed(RUN_OPTIONS " --input");
+    struct dsdn_run_options run = options_for_run(o, arguments->cnt ? arguments : &(struct cli_arguments){{"."}, 1});
+    if (o->is_public && o->is_private) return dsdn_fail(error, DSDN_E_USAGE, "--public and --private contradict each other; give only one");
+    *c = (struct run_choice){.running = {.terms = terms_for_run(o), .no_wait = o->no_wait}, .privacy = privacy_of(o, &o->on), .online = *o};
+    c->online.local = false;
+    int rc = o->local ? dev_choose_home(&c->online, error) : DSDN_OK;
+    (void)snprintf(c->option, sizeof c->option, "%s%s", typed ? "--" : "a second argument", typed ? typed : "");
+    c->running.option = typed || run.argument_cnt ? c->option : NULL;
+    c->running.node_option = cli_first_typed("--fee --nodes --auction --contract --no-wait");
+    run.program = NULL;
+    if (!rc) rc = check_run_options(o, &run.max_fee, error);
+    if (!rc) rc = check_bucket_output(o, NULL, error);
+    struct options settled = *o;
+    settled.is_private = !o->local && (o->is_private || o->on.cnt);
+    return rc ? rc : request_for_run(&settled, &run, &c->running.request, error);
+}
+
+static struct deploy_options options_for_choice(struct session *s, struct run_choice *c, const char *name)
+{
+    struct deploy_options options = options_for_deploy(s, name);
+    options.running = &c->running;
+    options.is_private = s->options->is_private;
+    options.privacy = options.is_private || s->options->on.cnt ? &c->privacy : NULL;
+    return options;
+}
+
 static int print_run(struct session *s, const struct deploy_run *run, bool with_log, struct dsdn_error *error)
 {
-    struct dsdn_text *t = answer_details();
     session_clear_line(s);
-    dsdn_text_key(t, "exit_code");
-    if (run->exit_code < 0)
-        dsdn_text_null(t);
-    else
-        dsdn_text_u64(t, (uint64_t)run->exit_code);
-    dsdn_text_member_u64(t, "steps", run->steps);
-    client_describe_bytes(t, "log", run->log, run->log_len);
-    client_describe_bytes(t, "output", run->output, run->output_len);
-    dsdn_text_member_string(t, "ran", intent_runs_name(dsdn_zero32(run->workload) ? INTENT_RUNS_HERE : INTENT_RUNS_ON_NODES));
+    dsdn_text_member_string(answer_details(), "ran", intent_runs_name(dsdn_zero32(run->workload) ? INTENT_RUNS_HERE : INTENT_RUNS_ON_NODES));
     if (!dsdn_zero32(run->workload)) answer_subject("workload", run->workload);
-    if (with_log) (void)print_bytes((struct dsdn_view){run->log, run->log_len}, stderr, NULL);
-    return print_bytes((struct dsdn_view){run->output, run->output_len}, stdout, error);
+    if (with_log) (void)print_bytes((struct dsdn_view){run->result->log, run->result->log_len}, stderr, NULL);
+    return write_outputs(s->options, run->result, error);
 }
 
 struct command_output {
@@ -193,7 +229,8 @@ static int exec_in_service(struct session *s, const struct deploy_options *optio
     struct command_output out = {.is_interactive = !path && !answer_is_json() && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)};
     struct services_command command = {arguments->items + 1, arguments->cnt - 1, STDIN_FILENO, NULL, on_output, &out};
     int status = 0, rc;
-    if (!command.argument_cnt || own.on.cnt) return dsdn_fail(error, DSDN_E_USAGE, "a service takes a command and no --on, as in `dsdn exec %.80s -- bash`", options->name);
+    if (!command.argument_cnt || s->options->on.cnt) return dsdn_fail(error, DSDN_E_USAGE, "a service takes a command and no --on, as in `dsdn exec %.80s -- bash`", options->name);
+    if ((rc = refuse_unused(RUN_OPTIONS " --private --refresh", "a program that runs once", error))) return rc;
     if (out.is_interactive) command.terminal = terminal ? terminal : "xterm";
     if (path && strcmp(path, "-") != 0 && (command.input = open(path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %.200s", path);
     if (!(rc = services_exec(s->client, options, &command, &status, error))) {
@@ -215,25 +252,36 @@ static bool is_shell(const char *command)
     return strcmp(name, "bash") == 0 || strcmp(name, "sh") == 0;
 }
 
+/* As with ssh, the status is the program's, unless it has not exited or its result is in doubt. */
+static int end_as_program(struct session *s, const struct deploy_run *run, struct dsdn_error *error)
+{
+    const struct dsdn_result *r = run->result;
+    int rc = print_run(s, run, !s->options->quiet, error);
+    if (!rc && (!r->exited || r->failure.code == DSDN_E_PROOF)) rc = client_fail(error, &r->failure);
+    if (!rc) answer_exit_with(r->exit_code > UINT8_MAX ? UINT8_MAX : (int)r->exit_code);
+    return rc;
+}
+
 static int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct options *o = options;
-    struct deploy_run run = {.output = NULL};
+    struct deploy_run run = {.result = NULL};
+    struct run_choice choice;
     struct session s;
-    int rc = session_open(&s, o, error);
-    struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
-    struct privacy privacy = privacy_of(o, &own.on);
-    deploy.privacy = own.on.cnt ? &privacy : NULL;
-    if (!rc) rc = deploy_exec(s.client, &deploy, arguments->items + 1, arguments->cnt - 1, o->work_input, &run, error);
+    char hex[65];
+    int rc = choose_run(&choice, options, arguments, error);
+    if (rc) return rc;
+    rc = session_open(&s, &choice.online, error);
+    const struct deploy_options deploy = options_for_choice(&s, &choice, arguments->items[0]);
+    if (!rc) rc = deploy_exec(s.client, &deploy, &run, error);
     if (run.is_service) return session_close(&s, exec_in_service(&s, &deploy, arguments, error));
     if (!rc && arguments->cnt > 1 && is_shell(arguments->items[1]))
         agent_warn(s.client, spoken("warning: only a service has a shell, so `%s` was an argument of the program; see `dsdn init --template service`"), arguments->items[1]);
-    warn_of_unread_input(o, NULL);
-    privacy_describe(&privacy);
+    warn_of_unread_input(options, NULL);
+    privacy_describe(&choice.privacy);
     client_describe_id(answer_details(), "workload", run.workload);
-    if (!rc) rc = print_run(&s, &run, !o->quiet, error);
-    if (!rc && run.exit_code < 0) rc = client_fail(error, &run.failure);
-    if (!rc) answer_exit_with(run.exit_code > UINT8_MAX ? UINT8_MAX : (int)run.exit_code);
+    dsdn_hex_encode(run.workload, 32, hex);
+    if (!rc && !run.result) puts(hex);
+    if (!rc && run.result) rc = end_as_program(&s, &run, error);
     deploy_run_free(&run);
     return session_close(&s, rc);
 }
@@ -286,29 +334,27 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
     if (d->intent.type == INTENT_SERVICE) client_describe_time(answer_details(), "ends_ms", d->ends_ms);
 }
 
-static int deploy(struct session *s, const char *argument, struct dsdn_error *error)
+static int deploy(struct session *s, struct run_choice *choice, const char *argument, struct dsdn_error *error)
 {
     const struct options *o = s->options;
-    struct deploy_options options = options_for_deploy(s, own.rollback ? argument : o->name);
+    struct deploy_options options = options_for_choice(s, choice, own.rollback ? argument : o->name);
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct deploy_run run = {.output = NULL};
+    struct deploy_run run = {.result = NULL};
     struct deployment d;
-    struct privacy privacy = privacy_of(o, &own.on);
-    options.privacy = own.on.cnt ? &privacy : NULL;
     options.stage = on_stage;
     options.routine = own.verbose ? NULL : on_routine;
     options.may_publish = cli_can_ask() ? may_publish : NULL;
     int rc = own.rollback ? deploy_rollback(s->client, &options, o->at, &d, error) : deploy_project(s->client, argument ? argument : ".", &options, &d, &run, error);
-    if (!rc || run.ended) {
+    if (!rc || (run.result && d.time_ms)) {
         deploy_describe(&d, answer_details());
-        privacy_describe(&privacy);
+        privacy_describe(&choice->privacy);
         dsdn_text_member_u64(answer_details(), "sent_files", d.sent_files);
         dsdn_text_member_u64(answer_details(), "sent_bytes", d.sent_bytes);
         answer_subject("object", d.id);
     }
     if (!rc) client_key_backup_remind(s->client);
     if (!rc) print_deployed(s, &d, own.rollback);
-    if (run.ended && print_run(s, &run, run.failure.code != 0, &why) && !rc) rc = client_fail(error, &why);
+    if (run.result && print_run(s, &run, run.result->failure.code != 0, &why) && !rc) rc = client_fail(error, &why);
     deploy_run_free(&run);
     return rc;
 }
@@ -319,8 +365,13 @@ static int command_deploy(void *options, const struct cli_arguments *arguments, 
     struct session s;
     if (own.rollback && !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--rollback needs the name of a deployment; `dsdn status` lists them");
     if (o->at && !own.rollback) return dsdn_fail(error, DSDN_E_USAGE, "--at is for --rollback");
-    int rc = session_open(&s, o, error);
-    return session_close(&s, rc ? rc : deploy(&s, arguments->cnt ? arguments->items[0] : NULL, error));
+    if (own.rollback && arguments->cnt > 1) return dsdn_fail(error, DSDN_E_USAGE, "--rollback runs nothing, and takes only the name of a deployment");
+    if (o->no_wait) return dsdn_fail(error, DSDN_E_USAGE, "a deployment waits for its run, to store the result; `dsdn exec` and `dsdn run` take --no-wait");
+    struct run_choice choice;
+    int rc = choose_run(&choice, options, arguments, error);
+    if (rc) return rc;
+    rc = session_open(&s, &choice.online, error);
+    return session_close(&s, rc ? rc : deploy(&s, &choice, arguments->cnt ? arguments->items[0] : NULL, error));
 }
 
 /* ---- open ---- */
@@ -339,7 +390,8 @@ static int command_open(void *options, const struct cli_arguments *arguments, st
     struct session s;
     int rc = session_open(&s, o, error);
     const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
-    return session_close(&s, rc ? rc : deploy_serve(s.client, &deploy, (uint16_t)own.port, on_ready, error));
+    const struct deploy_serving how = {(uint16_t)own.port, o->wasi.seed, o->wasi.start_s};
+    return session_close(&s, rc ? rc : deploy_serve(s.client, &deploy, &how, on_ready, error));
 }
 
 /* ---- the command line ---- */
@@ -350,8 +402,7 @@ static const struct cli_option deploy_options[] = {
     {"name", 0, CLI_TEXT, "NAME", AT(name),
      .doc = "name of the deployment and its bucket (default: that of the folder)"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "replace another project or a database, or publish what looks broken or secret"},
-    {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "resolve packages and tags again instead of using the cache"},
+     .doc = "replace another project or a database, or publish what looks broken or secret, or fails its trial"},
     {"verbose", 'v', CLI_FLAG, NULL, CLI_OWN(own, verbose),
      .doc = "print the output of build tools, and each contract, payment and step\n"
             "Otherwise the output of a build tool is printed only if it fails."},
@@ -363,36 +414,49 @@ static const struct cli_option deploy_options[] = {
     {.name = NULL}};
 
 static const struct cli_option node_options[] = {
-    {"on", 0, CLI_LIST, "NODE", CLI_OWN(own, on),
-     .doc = "a node that may run, and so read, a service or a private program; or `any`\n"
-            "A service also takes an operator, `recommended` or `accepted`; the default is the last two."},
-    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "accept the nodes of a private program without a question"},
+    {"private", 0, CLI_FLAG, NULL, AT(is_private), .doc = "run a program privately on nodes, as `dsdn run --private` does; ask no question about publishing"},
+    {"on", 0, CLI_LIST, "NODE", AT(on),
+     .doc = "an operator or node that may run, and so read, a service or a private program\n"
+            "It may also be `recommended`, `accepted` or `any`; the default is the first two."},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "ask about no operator of a private program"},
     {.name = NULL}};
 
 static const struct cli_option open_options[] = {
     {"port", 0, CLI_SMALL, "N", CLI_OWN(own, port), 1, 65535,
      .doc = "port on the loopback interface (default: a free one)"},
+    {"seed", 0, CLI_TEXT, "TEXT", AT(wasi.seed), .doc = "the seed of the handler's random bytes, for tests (default: a fresh one for each request)"},
+    {"time", 0, CLI_NUMBER, "SECONDS", AT(wasi.start_s), 1, DSDN_WASI_START_S_MAX,
+     .doc = "where the handler's clock starts, in seconds since 1970 (default: the time of the request)"},
     {.name = NULL}};
 
 static const struct cli_option exec_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "publish the input and the arguments although they seem to hold secrets"},
-    {"input", 0, CLI_TEXT, "FILE", AT(work_input), .words = "FILE",
-     .doc = "the program's standard input (default: the deployed one)"},
     {.name = NULL}};
 
 static const struct cli_scope deploy_scopes[] = {
-    {.options = "--public --name --refresh --yes", .not_with = "--rollback"},
+    {.options = "--public --private --name --refresh --yes --input " RUN_OPTIONS, .not_with = "--rollback"},
+    {.options = "--on", .not_with = "--local"},
     {.options = NULL}};
+
+static const struct cli_scope exec_scopes[] = {
+    {.options = "--on", .not_with = "--local"},
+    {.options = "--output --store-after --data", .not_with = "--no-wait"},
+    {.options = NULL}};
+
+#define OPTIONS_OF_RUN \
+    program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option, reserve_option, result_output_option
 
 const struct cli_command deploy_command = {
     .name = "deploy",
-    .most = 1,
+    .most = CLI_ARGUMENTS_MAX,
     .usage = "deploy [FOLDER] [--public] [--name NAME]\n"
+             "deploy FOLDER [--public | --private] [--fast] [-- ARGUMENT...]\n"
              "deploy --rollback NAME [--at WHEN]",
     .doc = "Builds a project and deploys it: a site, a Python or Node.js server, or a program, which then runs once.  The type is detected, or\n"
            "read from dsdn.yaml.  It is private unless --public, dsdn.yaml or your answer says otherwise.  A server rents two nodes for --days.\n"
-           "Nodes see what they compute, so a private program runs on this machine unless --on names nodes.",
-    .options = {deploy_options, node_options, gateway_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+           "Nodes see what they compute, so a private program runs on this machine unless you pass --private or --on.  A program\n"
+           "takes the options of `dsdn run`, which runs a project without storing it.",
+    .options = {deploy_options, node_options, OPTIONS_OF_RUN, gateway_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = deploy_scopes,
     .own = &own,
     .run = command_deploy,
@@ -416,8 +480,10 @@ const struct cli_command exec_command = {
     .usage = "exec SERVICE -- COMMAND [ARGUMENT...]\n"
              "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]",
     .doc = "Runs a command in a service, or a deployed program again with these arguments, and exits with its exit code.  A public batch or ai\n"
-           "program runs on nodes, which makes the arguments and the input public.  Any other runs on this machine, unless --on names nodes.",
-    .options = {exec_options, node_options, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+           "program runs on nodes, which makes the arguments and the input public.  Any other runs on this machine, unless you pass --private\n"
+           "or --on.  A program takes the options of `dsdn run`; without --input it gets the deployed input.",
+    .options = {exec_options, node_options, OPTIONS_OF_RUN, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .scopes = exec_scopes,
     .own = &own,
     .run = command_exec,
 };

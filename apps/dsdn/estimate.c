@@ -172,7 +172,10 @@ static int tell_steps(struct job *j, struct dsdn_error *error)
     bool slow = clock_ticks() - begun > JOB_TRY_MS / 2;
     tell_resources(j->workload.run);
     if ((rc = tell_file_calls(j, error))) return rc;
-    if (steps < allowed && (steps > DSDN_WORK_LIGHT_STEPS || slow))
+    if (steps <= DSDN_WORK_LIGHT_STEPS && !slow) return DSDN_OK;
+    (void)client_job_need_second_node(j); /* the bill shows it */
+    if (j->unlinked.bytes.len && !(j->options.seed && j->options.start_s)) steps += steps / 4; /* the run gets another seed and time */
+    if (steps < allowed)
         say_line(spoken("             pass --steps %llu: `dsdn run` measures only briefly, and may otherwise reserve %llu"), steps, allowed);
     return DSDN_OK;
 }
@@ -223,10 +226,10 @@ static bool is_meant_to_run(const struct options *o)
     return own.measure || has_image_options(o) || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
 }
 
-static int tell_image_use(struct named_image *n, const struct job *j, struct dsdn_error *error)
+static int tell_image_use(struct program *p, const struct job *j, struct dsdn_error *error)
 {
     struct dsdn_result *result;
-    int rc = image_run_job(&n->source, j, &result, error);
+    int rc = image_run_job(&p->source, j, &result, error);
     if (rc) return rc;
     const struct work_result *r = (const struct work_result *)result;
     unsigned long long ms = r->is_exact ? r->steps * DSDN_WORK_INSTRUCTION_CYCLES / 1000000 : r->run_ms;
@@ -242,7 +245,7 @@ static int tell_image_use(struct named_image *n, const struct job *j, struct dsd
     return rc;
 }
 
-static int tell_image_job(struct named_image *n, const struct job *j, struct dsdn_error *error)
+static int tell_image_job(struct program *p, const struct job *j, struct dsdn_error *error)
 {
     unsigned long long seconds = j->asks.steps_max / 1000000000;
     const char *mode = j->image->exact ? "exact" : "fast";
@@ -251,20 +254,23 @@ static int tell_image_job(struct named_image *n, const struct job *j, struct dsd
     client_describe_name(answer_details(), "mode", mode);
     dsdn_text_member_u64(answer_details(), "seconds", seconds);
     dsdn_text_member_u64(answer_details(), "memory_mb", j->asks.memory_mb);
-    int rc = own.measure ? tell_image_use(n, j, error) : DSDN_OK;
-    return rc ? rc : tell_bill(n->source.client, j, error);
+    int rc = own.measure ? tell_image_use(p, j, error) : DSDN_OK;
+    return rc ? rc : tell_bill(p->source.client, j, error);
 }
 
 static int tell_image(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct dsdn_run_options run = options_for_run(s->options, arguments);
     struct job j = {.local = false};
-    struct named_image n;
-    int rc = named_image_open(&n, s->options, &s->client->options, s->client, run.program, error);
-    if (!rc) rc = image_run_load(&n.run, &run, false, &j, error);
-    if (!rc) rc = tell_image_job(&n, &j, error);
+    struct options sending_nothing = *s->options;
+    struct program p;
+    sending_nothing.local = true;
+    int rc = open_program(&p, &sending_nothing, &run, &s->client->options, s->client, error);
+    p.options.is_public = run.is_public;
+    if (!rc) rc = image_run_load(&p.run, &p.options, false, &j, error);
+    if (!rc) rc = tell_image_job(&p, &j, error);
     client_job_close(&j);
-    return named_image_close(&n, rc);
+    return program_close(&p, rc);
 }
 
 /* A script may be meant only for storing too, and building its image downloads packages and runs their scripts. */

@@ -36,18 +36,42 @@ int refuse_image_options(struct dsdn_error *error)
     return refuse_unused(IMAGE_OPTIONS, "scripts and images", error);
 }
 
+int request_for_run(const struct options *o, const struct dsdn_run_options *run, struct program_request *request,
+                    struct dsdn_error *error)
+{
+    *request = (struct program_request){
+        .run = *run,
+        .images = {.publisher = o->image.publisher, .base = o->image.base, .refresh = o->image.refresh},
+        .mode = o->image.fast    ? DSDN_IMAGE_PREFERS_FAST
+                : o->image.exact ? DSDN_IMAGE_PREFERS_EXACT
+                                 : DSDN_IMAGE_PREFERS_NONE,
+        .requirements = o->image.requirements,
+        .image_option = cli_first_typed(o->is_private ? "--base --fast --exact" : "--base --fast --exact --image-publisher"),
+        .space = o->space,
+        .is_local = o->local,
+        .is_private = o->is_private,
+        .force = o->force};
+    if (!o->image.fast || !o->image.exact) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "--fast and --exact contradict each other; give only one");
+}
+
+int open_program(struct program *p, const struct options *o, const struct dsdn_run_options *run,
+                 const struct dsdn_options *callbacks, struct dsdn *client, struct dsdn_error *error)
+{
+    struct program_request request;
+    *p = (struct program){.module = NULL};
+    const int rc = request_for_run(o, run, &request, error);
+    return rc ? rc : program_open(p, &request, callbacks, client, error);
+}
+
 int named_image_open(struct named_image *n, const struct options *o, const struct dsdn_options *callbacks,
                      struct dsdn *client, const char *program, struct dsdn_error *error)
 {
-    const struct image_settings settings = {
-        .publisher = o->image.publisher, .base = o->image.base, .refresh = o->image.refresh};
-    *n = (struct named_image){.run = {.source = &n->source, .image = program ? &n->image : NULL}};
-    if (o->image.fast && o->image.exact)
-        return dsdn_fail(error, DSDN_E_USAGE, "--fast and --exact contradict each other; give only one");
-    n->run.mode = o->image.fast    ? DSDN_IMAGE_PREFERS_FAST
-                  : o->image.exact ? DSDN_IMAGE_PREFERS_EXACT
-                                   : DSDN_IMAGE_PREFERS_NONE;
-    int rc = image_source_open(&n->source, &settings, callbacks, client, error);
+    struct program_request request;
+    int rc = request_for_run(o, &(struct dsdn_run_options){.program = program}, &request, error);
+    *n = (struct named_image){
+        .run = {.source = &n->source, .image = program ? &n->image : NULL, .mode = request.mode}};
+    if (!rc) rc = image_source_open(&n->source, &request.images, callbacks, client, error);
     if (rc || !program) return rc;
     enum program_form form = image_run_form(program);
     if (form != PROGRAM_PYTHON) rc = refuse_unused("--requirements", "Python", error);

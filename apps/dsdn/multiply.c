@@ -1,10 +1,14 @@
 /* multiply.c: `multiply`, and the result of a matrix product. */
+#include "apps/dsdn/audience.h"
+#include "apps/dsdn/result_bucket.h"
 #include "apps/dsdn/session.h"
 
 #include "client/work/matrix_file.h"
 #include "client/work/product.h"
 
 #include <stdlib.h>
+
+#define OPTIONS_FOR_NODES "--fee --no-wait --copies --days --auction --contract --refute --gas-price"
 
 int write_product(const struct options *o, struct dsdn *client, const struct dsdn_result *r, struct dsdn_error *error)
 {
@@ -43,7 +47,10 @@ static int command_multiply(void *options, const struct cli_arguments *arguments
     struct dsdn_result *result;
     struct session s;
     if (arguments->cnt > 2 && (!o->no_wait || o->local)) return dsdn_fail(error, DSDN_E_USAGE, "several products need --no-wait; `dsdn result` fetches each");
-    int rc = check_run_options(o, &m.max_fee, error);
+    if (output_is_bucket(o)) return dsdn_fail(error, DSDN_E_USAGE, "a product is written to a file, and not to a bucket");
+    int rc = audience_settle_without_private(options, error);
+    if (!rc && o->local) rc = refuse_unused(OPTIONS_FOR_NODES, "runs on nodes", error); /* the scope sees only a typed --local */
+    if (!rc) rc = check_run_options(o, &m.max_fee, error);
     if (rc) return rc;
     if (!o->local) {
         rc = session_open(&s, o, error);
@@ -57,9 +64,12 @@ static int command_multiply(void *options, const struct cli_arguments *arguments
 
 /* ---- the command line ---- */
 
+static const struct cli_option multiply_options[] = {
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), .doc = "have a node compute it, and let anybody read the matrices and the product"},
+    {.name = NULL}};
+
 static const struct cli_scope multiply_scopes[] = {
-    {.options = "--fee --no-wait --copies --days --auction --contract --refute --gas-price",
-     .not_with = "--local"},
+    {.options = OPTIONS_FOR_NODES, .not_with = "--local"},
     {.options = "--output --refute", .not_with = "--no-wait"},
     {.options = NULL}};
 
@@ -67,13 +77,13 @@ const struct cli_command multiply_command = {
     .name = "multiply",
     .least = 2,
     .most = CLI_ARGUMENTS_MAX,
-    .usage = "multiply A B [-o FILE] [--auction | --contract ID] [--fee TOKENS] [--refute]\n"
-             "multiply A B... --no-wait\n"
+    .usage = "multiply A B --public [-o FILE] [--auction | --contract ID] [--fee TOKENS] [--refute]\n"
+             "multiply A B... --public --no-wait\n"
              "multiply A B --local",
     .doc = "Has a node multiply two matrices, and checks the product.  A and B are NumPy .npy files, or text with a row on each line.  They\n"
-           "have up to 4096 rows and columns of whole numbers from -128 to 127, and become public.  The product is text, or what the name\n"
+           "have up to 4096 rows and columns of whole numbers from -128 to 127.  The product is text, or what the name\n"
            "of FILE says: .npy or .csv.  With --no-wait it submits A times each B, and prints the workload IDs.",
-    .options = {workload_options, refute_option, copies_option, output_option, days_option, PAYMENT_OPTIONS,
+    .options = {multiply_options, workload_options, refute_option, copies_option, output_option, days_option, PAYMENT_OPTIONS,
                 NETWORK_OPTIONS},
     .scopes = multiply_scopes,
     .run = command_multiply,

@@ -301,9 +301,9 @@ const struct cli_option program_options[] = {
     {"env", 0, CLI_READS, "NAME=VALUE", .read = read_variable,
      .doc = "an environment variable for the program; repeatable up to 256 times"},
     {"seed", 0, CLI_TEXT, "TEXT", AT(wasi.seed),
-     .doc = "WASI, exact run: the seed of the random bytes, which anyone can predict"},
+     .doc = "WASI, exact run: the seed of the random bytes, for tests (default: a fresh one)"},
     {"time", 0, CLI_NUMBER, "SECONDS", AT(wasi.start_s), 1, DSDN_WASI_START_S_MAX,
-     .doc = "WASI, exact run: where the clock starts, in seconds since 1970 (default: 2026-01-01)"},
+     .doc = "WASI, exact run: where the clock starts, in seconds since 1970 (default: now)"},
     {"steps", 0, CLI_NUMBER, "N", AT(steps), 1, 1ull << 35,
      .doc = "instruction limit of WebAssembly (10000000000) or an exact run\n"
             "The limit may be up to 2^35. A module that finishes in a short local trial reserves only the "
@@ -316,7 +316,8 @@ const struct cli_option program_options[] = {
     {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mb), 8, 1 << 20,
      .doc = "memory limit for all processes (Linux program: 256; script or image: 512)"},
     {"nodes", 0, CLI_NUMBER, "N", AT(nodes), 1, 3,
-     .doc = "number of nodes that run it and must agree; each is paid (2; WebAssembly: 1)\n"
+     .doc = "number of nodes that run it and must agree; each is paid (2; short WebAssembly: 1)\n"
+            "One node is the default for a module that finishes in a short local trial, with which its result is compared. "
             "With several, two must agree. If the sequencer passed over more than two workers of the draw, "
             "the output is written but not confirmed, and the exit status is 3."},
     {.name = NULL}};

@@ -59,6 +59,10 @@ struct options {
         bool fast, exact, refresh;
     } image;
     struct {
+        const char *address, *max_cost;
+        uint32_t group; /* 0: not given */
+    } each;
+    struct {
         const char *id;
         bool all, deleted, bypass;
     } versions;
@@ -70,7 +74,8 @@ struct options {
     const char *ingress; /* URL; NULL: a gateway on this machine */
     bool encrypt, yes, follow;
     bool json, dry_run, deletes, checksum, no_ignore, recursive, allow_empty, allow_secrets, keep_others;
-    bool is_public, force, quiet, all, long_form, local, no_wait;
+    struct cli_list on; /* who may read a private run */
+    bool is_public, is_private, force, quiet, all, long_form, local, no_wait;
 };
 
 #define AT(field) offsetof(struct options, field)

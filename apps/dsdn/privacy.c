@@ -11,16 +11,10 @@ static bool ask(const char *question)
 
 struct privacy privacy_of(const struct options *o, const struct cli_list *on)
 {
-    return (struct privacy){
-        .on = on->items, .on_cnt = on->cnt, .accepted = o->yes, .ask = cli_can_ask() ? ask : NULL};
+    return (struct privacy){.on = on->items, .on_cnt = on->cnt, .ask = cli_can_ask() && !o->yes ? ask : NULL};
 }
 
 void privacy_describe(const struct privacy *p)
 {
-    struct dsdn_text *t = answer_details();
-    if (!p->readers.cnt) return;
-    dsdn_text_key(t, "readers");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < p->readers.cnt; i++) dsdn_text_hex(t, p->readers.ids[i], 32);
-    dsdn_text_close(t, ']');
+    client_privacy_describe(answer_details(), p);
 }

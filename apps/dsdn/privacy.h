@@ -5,7 +5,7 @@
 #include "apps/dsdn/session.h"
 #include "client/work/privacy.h"
 
-/* It asks on the terminal, if there is one.  `on` must stay valid. */
+/* It asks on the terminal, if there is one and --yes is not given.  `on` must stay valid. */
 struct privacy privacy_of(const struct options *o, const struct cli_list *on);
 
 /* Writes details.readers, once they are chosen. */

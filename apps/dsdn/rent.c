@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "apps/dsdn/recover.h"
+#include "client/buckets/bucket_pins.h"
 #include "client/buckets/space.h"
 #include "client/deploy/service/service.h"
 #include "client/money/funds.h"
@@ -376,6 +377,16 @@ static int run_action(const struct session *s, const struct action *action, uint
     return rc;
 }
 
+/* `withdraw all` deletes the files of runs, so their pins go too.  That may fund a space, which takes the home's lock. */
+static int begin_action(struct session *s, const struct options *o, const struct action *action, uint64_t units, struct dsdn_error *error)
+{
+    if (action != &actions[WITHDRAW] || units)
+        return session_begin_light(s, o, action && action != &actions[DISMISS] ? AGENT_UPKEEP : AGENT_READS, error);
+    int rc = session_open(s, o, error);
+    if (!rc) client_pins_release(s->client);
+    return rc ? rc : agent_begin_light(s->client, AGENT_UPKEEP, error);
+}
+
 static int command_rent(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -387,7 +398,7 @@ static int command_rent(void *options, const struct cli_arguments *arguments, st
     if (!rc && o->days && !renews) rc = dsdn_fail(error, DSDN_E_USAGE, "--days is for `rent renew`");
     if (!rc && own.metrics) rc = answer_needs_file(own.metrics, error);
     if (rc) return rc;
-    rc = session_begin_light(&s, o, action && action != &actions[DISMISS] ? AGENT_UPKEEP : AGENT_READS, error);
+    rc = begin_action(&s, o, action, units, error);
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */
     if (!rc && action && o->owner) rc = account_check_recipient(session_state(&s), dsdn_public_key(s.client), s.owner, error);
     if (rc) return session_close(&s, rc);

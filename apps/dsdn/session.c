@@ -6,12 +6,13 @@
 #include "roles/storage/queries.h"
 #include "views/address.h"
 
+#include <ctype.h>
 #include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <unistd.h>
 
-enum { USUAL_COLUMNS = 80, LINE_COLUMNS_MAX = 256 };
+enum { USUAL_COLUMNS = 80, LINE_COLUMNS_MAX = 256, LARGE_BYTES = 1 << 20 };
 
 static volatile sig_atomic_t stopped;
 
@@ -70,7 +71,7 @@ static void draw(struct session *s, const struct dsdn_progress *p)
 static void on_progress(void *self, const struct dsdn_progress *p)
 {
     struct session *s = self;
-    if (s->options->quiet) return;
+    if (s->options->quiet || (s->says_once && (!isatty(STDERR_FILENO) || p->total < LARGE_BYTES || p->last))) return;
     if (isatty(STDERR_FILENO)) {
         draw(s, p);
     } else if (p->milestone && !s->is_brief) {
@@ -87,9 +88,25 @@ static void show_briefly(struct session *s, const char *text)
     on_progress(s, &(struct dsdn_progress){.text = line, .milestone = true});
 }
 
+/* Plain notices that differ only in numbers and IDs count as one. */
+static bool was_said(struct session *s, enum dsdn_notice_level level, const char *text)
+{
+    struct dsdn_sha256 sha;
+    uint8_t hash[32];
+    dsdn_sha256_init(&sha);
+    for (; *text; text++)
+        if (level != DSDN_NOTICE_INFO || !isxdigit((uint8_t)*text)) dsdn_sha256_update(&sha, text, 1);
+    dsdn_sha256_final(&sha, hash);
+    for (uint32_t i = 0; i < MIN(s->said_cnt, SESSION_SAID_MAX); i++)
+        if (s->said[i] == dsdn_load64(hash)) return true;
+    s->said[s->said_cnt++ % SESSION_SAID_MAX] = dsdn_load64(hash);
+    return false;
+}
+
 static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
 {
     struct session *s = self;
+    if (s->says_once && was_said(s, level, text)) return;
     if (level == DSDN_NOTICE_WARNING) answer_warning(text);
     if (s->options->quiet && level == DSDN_NOTICE_INFO) return;
     if (s->is_brief && level == DSDN_NOTICE_INFO) {

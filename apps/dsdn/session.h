@@ -7,6 +7,8 @@
 #include "client/agent.h"
 #include "client/folders/meter.h"
 
+enum { SESSION_SAID_MAX = 128 };
+
 struct session {
     const struct options *options;
     struct dsdn *client;
@@ -14,6 +16,9 @@ struct session {
     struct report report;
     bool line_open; /* progress is on the terminal, without a newline */
     bool is_brief;  /* plain notices and milestones only pass by on a terminal */
+    bool says_once; /* a step that is repeated says nothing again, and only large uploads show progress */
+    uint64_t said[SESSION_SAID_MAX]; /* hashes of the latest notices, while that is set */
+    uint32_t said_cnt;
     bool omits_far_dates; /* of the account, as notices */
     struct meter meter;
     uint64_t drawn_ms;

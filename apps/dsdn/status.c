@@ -8,6 +8,7 @@
 #include "client/light.h"
 #include "client/operator/operator.h"
 #include "client/operator/survey.h"
+#include "client/work/endings.h"
 #include "client/work/work_account.h"
 #include "client/work/workloads.h"
 #include "roles/dsdn.h"
@@ -203,6 +204,7 @@ static int command_status(void *options, const struct cli_arguments *arguments, 
     int rc = (name ? session_begin_light : session_begin)(&s, options, AGENT_READS, error);
     if (rc) return session_close(&s, rc);
     if (!name) rc = print_deployments(&s, error);
+    if (!rc && !name) rc = client_endings_learn(s.client, NULL, error);
     if (!rc) rc = name ? find_either(&s, name, id, &workload, error) : client_workloads_report_all(s.client, session_report(&s), error);
     if (rc == DSDN_E_NOT_FOUND && name && !s.options->owner) {
         rc = print_deployment_named(&s, name, error);
@@ -212,6 +214,7 @@ static int command_status(void *options, const struct cli_arguments *arguments, 
     if (!rc && name) dsdn_text_member_string(answer_details(), "type", workload ? "workload" : "file");
     if (!rc && workload) session_note_workload(&s, id);
     if (!rc && name && !workload) return session_close(&s, print_file(&s, id, error));
+    if (!rc && workload) rc = client_endings_learn(s.client, id, error);
     if (!rc && workload) rc = client_workloads_report(s.client, session_report(&s), id, error);
     return session_close(&s, rc ? rc : check_min_days(&s, !name, error));
 }

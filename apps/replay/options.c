@@ -304,7 +304,7 @@ const struct cli_option replay_options[] = {
      "instruction limit (default 10000000000)", NULL},
     {"dir", 0, CLI_LIST, "DIR[::/PATH]", AT(folders), 0, 0, COMMAND_EXEC, NULL, "DIR",
      "WASI: give the program the files of this folder, in /in or in PATH; repeatable\n"
-     "This option, --data, --env, --seed, --time and --reserve work as they do for `dsdn run`.", NULL},
+     "This option, --data, --env, --seed, --time and --reserve work as they do for `dsdn run`, but the seed and the time have fixed defaults.", NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(audit.wasi.data), 0, 0, COMMAND_EXEC, NULL, "DIR",
      "WASI: the initial content of /data; the folder is not changed", NULL},
     {"env", 0, CLI_READS, "NAME=VALUE", 0, 0, 0, COMMAND_EXEC, NULL, NULL,

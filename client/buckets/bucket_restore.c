@@ -1,9 +1,9 @@
 #include "client/buckets/bucket_restore.h"
 
 #include "client/buckets/bucket_versions.h"
+#include "client/buckets/space_guest.h"
 #include "client/buckets/space_writers.h"
 #include "client/describe.h"
-#include "services/host/control/space_requests.h"
 #include "sinks/files/format.h"
 #include "views/events.h"
 
@@ -46,13 +46,6 @@ static int fund(const struct restoration *r, const struct bucket_settings *setti
 
 /* ---- sharing the bucket with its gateway ---- */
 
-static void note_gateway(void *self, const struct bucket_writer *writer, const char *place)
-{
-    struct restoration *r = self;
-    if (!memcmp(writer->id, bucket_settings(r->bucket)->writer.id, sizeof writer->id))
-        (void)snprintf(r->gateway, sizeof r->gateway, "%s", place);
-}
-
 /* A dry run flushes nothing, and so compares with an older state than a real one. */
 static int warn_of_unpublished(const struct restoration *r, const char *name, struct dsdn_error *error)
 {
@@ -75,64 +68,18 @@ static int begin(struct restoration *r, struct dsdn_error *error)
 {
     char name[BUCKET_NAME_MAX + 1];
     memcpy(name, bucket_settings(r->bucket)->name, sizeof name);
-    const struct writers_query query = {.bucket = name,
-                                        .flushes = true,
-                                        .lenient = true,
-                                        .variable = r->variable,
-                                        .flushed = note_gateway,
-                                        .self = r};
     if (!dsdn_equal32(bucket_id(r->bucket)->owner, r->space->key.public_key))
         return dsdn_fail(error, DSDN_E_LOCKED,
                          "bucket %s belongs to another key or space, and can only be read", name);
     int rc = *r->path ? bucket_key_check(bucket_key_of(r->path), error) : DSDN_OK;
     if (rc) return rc;
-    if (is_dry(r)) return warn_of_unpublished(r, name, error);
-    rc = client_space_flush(r->space, error);
-    return rc && rc != DSDN_E_EXISTS ? rc : client_space_ask_writers(r->space, &query, NULL, error);
+    return is_dry(r) ? warn_of_unpublished(r, name, error)
+                     : client_guest_begin(r->space, name, r->variable, r->gateway, error);
 }
 
-/* The restore does not depend on the answer. */
-static void ask_gateway(const struct restoration *r, const char *verb)
+static int publish(const struct restoration *r, struct dsdn_error *error)
 {
-    struct dsdn_error ignored = DSDN_ERROR_INIT;
-    struct space_reply reply;
-    char request[2 * BUCKET_NAME_MAX];
-    (void)snprintf(request, sizeof request, "%s %s", verb, bucket_settings(r->bucket)->name);
-    if (*r->gateway) (void)client_space_ask_at(r->space, r->gateway, request, &reply, &ignored);
-}
-
-/* A busy gateway could overtake a long commit for ever.  Once the head has moved, it is asked to pause. */
-static int await_commit(struct restoration *r, struct dsdn_error *error)
-{
-    struct client_space *s = r->space;
-    uint64_t generation = generation_of(s, r->bucket), asked_ms = 0;
-    int rc = DSDN_OK;
-    while (!rc && space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, error) == DSDN_E_AGAIN) {
-        struct space_status status;
-        space_status(s->space, r->bucket, &status);
-        if (status.unpublished_cnt && status.generation != generation &&
-            clock_ticks() - asked_ms > BUCKET_PAUSE_MS / 4) {
-            ask_gateway(r, "pause");
-            asked_ms = clock_ticks();
-        }
-        rc = client_space_wait(s, error);
-    }
-    return rc;
-}
-
-/* An idle gateway reads another's commit only when it is asked about the bucket. */
-static int show_to_gateway(struct restoration *r, struct dsdn_error *error)
-{
-    int rc = client_space_await_at(r->space, r->gateway, error);
-    if (!rc) ask_gateway(r, "space");
-    return rc;
-}
-
-static int publish(struct restoration *r, struct dsdn_error *error)
-{
-    int rc = await_commit(r, error);
-    if (!rc) rc = client_space_flush(r->space, error);
-    return rc ? rc : show_to_gateway(r, error);
+    return client_guest_publish(r->space, r->bucket, r->gateway, error);
 }
 
 /* ---- earlier states ---- */

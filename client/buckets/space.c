@@ -160,6 +160,7 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
                                           .with_deleted = s->options.with_deleted,
                                           .public_network = s->client->follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
                                           .flushes = true,
+                                          .is_guest = s->options.is_guest,
                                           .accepts_loss = s->options.accepts_loss,
                                           .writer = s->writer};
     return space_open(&options, &s->space, error);

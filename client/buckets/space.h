@@ -21,7 +21,7 @@ struct client_space_options {
     bool writes;   /* it waits for other writing commands of this space, and for a running gateway to flush */
     bool plans;    /* it only reads, to price or rehearse a write (AGENT_PLANS) */
     bool only_flushes; /* with `writes`: it adds no write.  Only then does it open on an outdated network, where it renews the rent at once */
-    bool accepts_loss; /* as in space_options */
+    bool accepts_loss, is_guest; /* as in space_options */
     uint32_t days; /* of rent that is kept paid; 0: 30 */
     bool nodes_only, with_deleted; /* as in space_options.  The first also waits for the newest state of the log */
 };

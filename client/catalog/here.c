@@ -3,6 +3,7 @@
 
 #include "client/images/cache.h"
 #include "client/work/result.h"
+#include "log/store/remove_tree.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/image/request.h"
@@ -17,10 +18,23 @@ struct local_run {
     struct dsdn_machine *machine;
     struct local_layer layers[DSDN_IMAGE_LAYERS_MAX];
     char trees[DSDN_IMAGE_LAYERS_MAX][PATH_MAX + sizeof LOCAL_TREE_SUFFIX];
+    char inputs[DSDN_IMAGE_LAYERS_MAX][PATH_MAX]; /* the files of each layer that is a listing; otherwise "" */
     struct dsdn_vm_commitment commitment;
 };
 
 /* ---- running ---- */
+
+static int fetch_input(struct local_run *l, size_t index, struct dsdn_run_spec *spec, struct dsdn_error *error)
+{
+    char folder[PATH_MAX], *path = l->inputs[index];
+    const bool is_tree = spec->mode == DSDN_RUN_SANDBOX;
+    if (!l->source->client) return dsdn_fail(error, DSDN_E_USAGE, "a run needs the network to read a bucket");
+    int rc = build_cache_scratch(&l->source->builder, folder, error);
+    if (!rc) rc = client_path(folder, "input", path, error);
+    if (!rc) rc = client_input_fetch(l->source->client, l->layers[index].path, is_tree, path, error);
+    spec->layers[index] = is_tree ? (struct dsdn_run_layer){.folder = path} : (struct dsdn_run_layer){.file = path};
+    return rc;
+}
 
 static int find_layers(struct local_run *l, struct dsdn_run_spec *spec, struct dsdn_error *error)
 {
@@ -32,6 +46,7 @@ static int find_layers(struct local_run *l, struct dsdn_run_spec *spec, struct d
         (void)snprintf(l->trees[i], sizeof l->trees[i], "%.*s" LOCAL_TREE_SUFFIX, PATH_MAX - 1,
                        l->layers[i].path);
         spec->layers[i] = (struct dsdn_run_layer){l->layers[i].path, l->trees[i]};
+        if (listing_is_at(l->layers[i].path) && (rc = fetch_input(l, i, spec, error))) return rc;
     }
     return DSDN_OK;
 }
@@ -83,6 +98,7 @@ static int execute(struct local_run *l, struct dsdn_result **result, struct dsdn
         rc = keep_result(l, &end, result, error);
     }
     dsdn_run_end(run);
+    for (size_t i = 0; i < spec.layer_cnt; i++) (void)dsdn_remove_tree(l->inputs[i], NULL);
     return rc;
 }
 

@@ -4,6 +4,7 @@
 #ifndef DSDN_CLIENT_CATALOG_RUN_H
 #define DSDN_CLIENT_CATALOG_RUN_H
 
+#include "client/catalog/input.h"
 #include "client/catalog/source.h"
 #include "client/work/job.h"
 
@@ -12,6 +13,9 @@ struct image_run {
     const struct local_image *image;     /* NULL: the model of the terms */
     enum dsdn_image_preference mode;     /* none: that of the defaults, or else exact */
     struct dsdn_image_defaults defaults; /* for what the options leave open; a model has its own */
+    const struct input_choice *inputs;   /* besides the buckets among the folders of the options */
+    size_t input_cnt;
+    uint32_t space; /* of those buckets */
 };
 
 /* image_run_submit is client_run_on_terms for an image, or for a model of any kind.  dsdn_get_result follows.

@@ -1,7 +1,6 @@
 #include "client/catalog/wrap.h"
 
 #include "client/images/program.h"
-#include "client/work/privacy.h"
 #include "sinks/exec/wasi/image.h"
 #include "sinks/exec/wasi/in_image.h"
 
@@ -35,7 +34,6 @@ static int wrap_module(struct wrapped_program *w, struct dsdn_error *error)
     if (rc) return rc;
     word_list_extend(&w->image.command, (const char *const[]){DSDN_WASI_INTERPRETER, LOCAL_PROGRAM, NULL});
     word_list_add(&w->image.command, "%" PRIu64, w->job.asks.steps_max);
-    client_privacy_seed(&w->job);
     w->run.defaults.seconds = MODULE_SECONDS;
     w->options.memory_mb = MAX(w->job.asks.memory_mb, MODULE_MEMORY_MB);
     return wrap_store(w, error);

@@ -3,6 +3,7 @@
 
 #include "client/buckets/bucket_history.h"
 #include "client/deploy/service/service.h"
+#include "client/work/privacy.h"
 #include "client/work/workloads.h"
 #include "log/array.h"
 #include "roles/duties/tier.h"
@@ -45,12 +46,14 @@ static int choose_visibility(struct dsdn *client, const struct deploy_options *o
     struct store s;
     if (o->is_public && intent->visibility == INTENT_PRIVATE)
         return dsdn_fail(error, DSDN_E_USAGE, INTENT_FILE " says `visibility: private`; change that, or leave out --public");
+    if (o->is_private && intent->visibility == INTENT_PUBLIC)
+        return dsdn_fail(error, DSDN_E_USAGE, INTENT_FILE " says `visibility: public`; change that, or leave out --private");
     if (!o->is_public && intent->visibility == INTENT_PUBLIC)
         agent_info(client, "%s", intent->type == INTENT_SERVICE ? TR(client, "dsdn.yaml makes this service public: anyone can send it requests") : TR(client, "dsdn.yaml makes this deployment public: anyone can read its files"));
     if (o->is_public) intent->visibility = INTENT_PUBLIC;
     if (intent->visibility) return DSDN_OK;
     intent->visibility = INTENT_PRIVATE;
-    if (!o->may_publish) return DSDN_OK;
+    if (!o->may_publish || o->is_private) return DSDN_OK;
     int rc = store_open(&s, client, o, false, error);
     if (!rc && (rc = store_select(&s, o->name, error)) == DSDN_E_NOT_FOUND) rc = DSDN_OK;
     bool is_private = s.bucket && bucket_settings(s.bucket)->enc;
@@ -71,8 +74,10 @@ static int keep_type(struct dsdn *client, const struct deploy_options *o, struct
 
 static int check_nodes(const struct deploy_options *o, const struct project *p, struct dsdn_error *error)
 {
-    if (p->intent.type == INTENT_SERVICE) return DSDN_OK;
-    return deploy_check_nodes(o, intent_compile(p->intent), error);
+    const struct intent_spec spec = intent_compile(p->intent);
+    if (spec.site && o->running && o->running->option)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s has no effect: it applies only to a program that runs once", o->running->option);
+    return p->intent.type == INTENT_SERVICE ? DSDN_OK : deploy_check_nodes(o, spec, error);
 }
 
 /* Only the build shows whether its script makes pages.  If it makes none, a new name gets the server. */
@@ -179,7 +184,7 @@ static void settle_failed_run(struct dsdn *client, const struct deploy_options *
 {
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     struct deployment now;
-    bool started = run->ended || !dsdn_zero32(run->workload), found = rc != DSDN_E_INTERRUPTED && !deploy_find(client, o, &now, &ignored);
+    bool started = run->result || !dsdn_zero32(run->workload), found = rc != DSDN_E_INTERRUPTED && !deploy_find(client, o, &now, &ignored);
     if (found && now.time_ms != d->time_ms) return; /* another machine has deployed meanwhile */
     if (found && !started && !deploy_rollback(client, o, NULL, &now, &ignored))
         agent_warn(client, TR(client, "warning: the program could not be started, so the previous deployment of %s is restored"), d->name);
@@ -194,9 +199,10 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     struct deploy_options o = *options;
     struct replaced old = {.may_be_other = options->name || options->force};
     struct project p;
+    struct first_run first = {.was_measured = false};
     bool is_new = false;
     *d = (struct deployment){.time_ms = 0};
-    *run = (struct deploy_run){.exit_code = -1};
+    *run = (struct deploy_run){.result = NULL};
     o.name = name;
     int rc = project_open(&p, client, dir, error);
     p.force = o.force;
@@ -224,13 +230,15 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
         memcpy(d->program, p.program_hash, 32);
         origin_mark(&p, d);
         d->is_image = p.is_image;
-        rc = (is_service ? deploy_service : upload)(client, &o, &p, &old, d, error);
+        if (d->spec.site && o.privacy && !o.privacy->on_cnt) o.privacy = NULL;
+        if (!d->spec.site) rc = deploy_prepare_run(&first, client, &o, &p, d, run, error);
+        if (!rc) rc = (is_service ? deploy_service : upload)(client, &o, &p, &old, d, error);
     }
     project_close(&p);
     if (!rc && old.exists) warn_of_loss(client, &old, d);
     if (!rc && !is_service && old.deployment.intent.type == INTENT_SERVICE) rc = services_retire(client, &o, error);
-    if (rc || d->spec.site) return rc;
-    rc = deploy_first_run(client, &o, d, run, error);
+    if (rc || d->spec.site) return program_close(&first.program, rc);
+    rc = program_close(&first.program, deploy_first_run(&first, &o, d, run, error));
     if (rc && old.exists && old.deployment.time_ms != d->time_ms) settle_failed_run(client, &o, d, run, rc);
     return rc;
 }

@@ -28,6 +28,8 @@ enum deploy_mark {
 
 enum deploy_stage { DEPLOY_BUILDING, DEPLOY_UPLOADING, DEPLOY_SCHEDULING, DEPLOY_WAITING };
 
+struct deploy_running; /* run.h */
+
 /* Members that are zero select the default. */
 struct deploy_options {
     const char *name;    /* of the deployment; deploy_project: by default that of the folder */
@@ -37,10 +39,12 @@ struct deploy_options {
     bool is_public; /* as `visibility: public` in dsdn.yaml */
     bool force;     /* replaces another project, and publishes what looks broken, unbuilt or secret */
     bool refresh;   /* see struct image_builder */
-    struct privacy *privacy; /* who may run a service or a private program; NULL: nobody was named */
+    bool is_private;         /* as `visibility: private` */
+    struct privacy *privacy; /* who may run a service or a private program; NULL: nobody was named, and such a program runs here */
+    const struct deploy_running *running; /* of a program that runs once */
 
     void *self;
-    /* Asked if neither is_public nor dsdn.yaml decides, unless the deployment exists and is private.  NULL: no. */
+    /* Asked if neither these options nor dsdn.yaml decide, unless the deployment exists and is private.  NULL: no. */
     bool (*may_publish)(void *self, const char *name);
     /* Puts a question about an operator that would get a service.  NULL: nobody can be asked. */
     bool (*ask)(void *self, const char *question);
@@ -85,20 +89,16 @@ struct deployment {
 
 /* The end of one run.  It starts zeroed, and is freed whatever the call returned. */
 struct deploy_run {
-    uint8_t *output, *log;
-    size_t output_len, log_len;
-    uint8_t workload[32]; /* zeros: it ran on this machine */
-    bool is_service;      /* deploy_exec has failed for that reason; see service/service.h */
-    bool ended;           /* the members below are set */
-    int64_t exit_code;    /* -1: the program did not exit, or its result is not confirmed */
-    uint64_t steps;
-    struct dsdn_error failure; /* as in struct dsdn_result */
+    uint8_t workload[32];       /* zeros: it ran on this machine */
+    struct dsdn_result *result; /* NULL: it has not ended */
+    bool is_service;            /* deploy_exec has failed for that reason; see service/service.h */
 };
 void deploy_run_free(struct deploy_run *run);
 
 /* deploy_project builds the project in `dir` and replaces the deployment in one commit.  It then runs the program of a batch or ai
- * project, and stores the result.  If that program fails, the deployment stays, and the call fails with run->failure.  If it
- * cannot be started, the replaced deployment is restored. */
+ * project, and stores the result.  If that program fails, the deployment stays, and the call fails as it did.  If it
+ * cannot be started, the replaced deployment is restored.  If it fails in a trial before it goes to nodes, nothing is uploaded unless
+ * that is forced, and deployment->time_ms stays 0. */
 int deploy_project(struct dsdn *client, const char *dir, const struct deploy_options *options, struct deployment *deployment,
                    struct deploy_run *run, struct dsdn_error *error);
 
@@ -113,11 +113,6 @@ int deploy_find(struct dsdn *client, const struct deploy_options *options, struc
 int deploy_find_workload(struct dsdn *client, uint32_t space, const char *text, uint8_t workload[32], struct dsdn_error *error);
 /* deploy_list gives the deployments in the order of their names.  *list is for free(). */
 int deploy_list(struct dsdn *client, const struct deploy_options *options, struct deployment **list, size_t *cnt, struct dsdn_error *error);
-
-/* deploy_exec runs the deployed program again, with these arguments.  `input` is the path of its standard input; NULL: the deployed one.
- * It returns 0 however the program ended, and does not change the deployment. */
-int deploy_exec(struct dsdn *client, const struct deploy_options *options, const char *const *arguments, uint32_t argument_cnt,
-                const char *input, struct deploy_run *run, struct dsdn_error *error);
 
 /* Follows a handler's lines.  It does not need the client, which can be closed meanwhile. */
 struct deploy_tail {
@@ -142,10 +137,15 @@ int deploy_logs(struct dsdn *client, const struct deploy_options *options, struc
 int deploy_tail_next(struct deploy_tail *tail, uint8_t **log, size_t *len, struct dsdn_error *error);
 void deploy_tail_close(struct deploy_tail *tail);
 
-/* deploy_serve serves a site and its handler on the loopback interface until the client's `cancelled` returns true.  Port 0: a free one.
+struct deploy_serving {
+    uint16_t port;    /* 0: a free one */
+    const char *seed; /* of every run of the handler, and where its clock starts; NULL and 0: fresh ones */
+    uint64_t start_s;
+};
+/* deploy_serve serves a site and its handler on the loopback interface until the client's `cancelled` returns true.
  * `ready` gets the URL, which is a secret.  The handler's lines are notices. */
-int deploy_serve(struct dsdn *client, const struct deploy_options *options, uint16_t port, void (*ready)(void *self, const char *url),
-                 struct dsdn_error *error);
+int deploy_serve(struct dsdn *client, const struct deploy_options *options, const struct deploy_serving *how,
+                 void (*ready)(void *self, const char *url), struct dsdn_error *error);
 
 /* deploy_describe writes the members of a deployment into an open JSON object. */
 void deploy_describe(const struct deployment *deployment, struct dsdn_text *t);

@@ -3,6 +3,7 @@
 #define DSDN_CLIENT_DEPLOY_PRIVATE_H
 
 #include "client/deploy/origin.h"
+#include "client/deploy/run.h"
 
 /* deploy.c */
 void deploy_stage(const struct dsdn *client, const struct deploy_options *options, enum deploy_stage stage);
@@ -22,6 +23,7 @@ struct replaced {
  * the counts and the time in *deployment.  EXISTS: the bucket has another project. */
 int publish_changes(struct store *s, struct project *p, struct replaced *old, struct deployment *deployment, struct dsdn_error *error);
 
+bool publish_has_same_intent(const struct deployment *a, const struct deployment *b);
 int publish_prepare_bucket(struct store *s, const struct deployment *deployment, struct dsdn_error *error);
 /* publish_check has only the refusals of publish_changes, for a service.  It lowers the copies to what the network can store. */
 int publish_check(struct store *s, struct project *p, struct replaced *old, struct deployment *deployment, struct dsdn_error *error);
@@ -41,8 +43,18 @@ int links_check(struct store *s, struct project *p, const struct replaced *old, 
 
 /* run.c: fails if the options name nodes for anything but a private program. */
 int deploy_check_nodes(const struct deploy_options *options, struct intent_spec spec, struct dsdn_error *error);
-/* deploy_first_run runs the program that has just been deployed, and stores the result.  No store is open. */
-int deploy_first_run(struct dsdn *client, const struct deploy_options *options, struct deployment *deployment, struct deploy_run *run,
+
+/* The run of a new deployment.  It starts zeroed, and no store is open during these calls. */
+struct first_run {
+    struct program program;
+    struct program_request request;
+    bool was_measured; /* in this call */
+};
+/* deploy_prepare_run comes before the upload.  It fails if the run cannot take place, or has failed in its trial. */
+int deploy_prepare_run(struct first_run *first, struct dsdn *client, const struct deploy_options *options, struct project *p,
+                       struct deployment *deployment, struct deploy_run *run, struct dsdn_error *error);
+/* deploy_first_run follows the upload, and stores the result. */
+int deploy_first_run(struct first_run *first, const struct deploy_options *options, struct deployment *deployment, struct deploy_run *run,
                      struct dsdn_error *error);
 
 #endif

@@ -67,6 +67,15 @@ static int read_intent(struct project *p, struct dsdn_error *error)
     return rc;
 }
 
+int project_visibility(const char *dir, enum intent_visibility *stated, struct dsdn_error *error)
+{
+    struct project p = {.dir = dir};
+    int rc = read_intent(&p, error);
+    *stated = p.intent.visibility;
+    settings_free(&p.settings);
+    return rc;
+}
+
 int project_load_package(const char *dir, struct dsdn_json_document *document, struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN];
@@ -124,6 +133,11 @@ static int not_a_project(const char *dir, struct dsdn_error *error)
 
 int project_open(struct project *p, const struct dsdn *client, const char *dir, struct dsdn_error *error)
 {
+    return project_open_as(p, client, dir, 0, error);
+}
+
+int project_open_as(struct project *p, const struct dsdn *client, const char *dir, enum intent_type type, struct dsdn_error *error)
+{
     struct package package = {.has_build_script = false};
     struct stat st;
     *p = (struct project){.client = client, .dir = dir};
@@ -132,6 +146,8 @@ int project_open(struct project *p, const struct dsdn *client, const char *dir, 
     if (!rc) rc = read_intent(p, error);
     if (!rc) rc = project_read_package(dir, &package, error);
     if (rc) return rc;
+    p->is_type_stated = p->intent.type != 0;
+    if (!p->is_type_stated) p->intent.type = type;
     p->has_build_script = package.has_build_script;
     p->language = find_language(p);
     if ((rc = recipe_choose(p, find_type(p), error)) || p->is_image) return rc;
@@ -272,6 +288,7 @@ static int add_input(struct project *p, struct dsdn_error *error)
         if (*rest && *rest != '/') continue;
         rc = add_file(p, DEPLOY_INPUT, rest, &files[i], error);
     }
+    if (p->is_image && !has(p, "input")) return rc; /* a large folder becomes a layer */
     for (size_t i = 0; i < p->file_cnt; i++) bytes += p->files[i].source->size;
     return rc || bytes <= DSDN_WASM_INPUT_MAX ? rc : dsdn_fail(error, DSDN_E_TOO_LARGE, "input has more than 16 MiB, which is the most that a program can read");
 }
@@ -301,7 +318,7 @@ static int add_program(struct project *p, struct dsdn_error *error)
     return rc ? rc : add_file(p, "", is_handler ? HANDLER_KEY : DEPLOY_PROGRAM, NULL, error);
 }
 
-static bool is_input(const char *name)
+bool project_is_input(const char *name)
 {
     return strcmp(name, "input") == 0 || strncmp(name, "input/", strlen("input/")) == 0;
 }
@@ -311,8 +328,9 @@ static int add_sources(struct project *p, struct dsdn_error *error)
     int rc = DSDN_OK;
     for (size_t i = 0; i < p->sources.cnt && !rc; i++) {
         const struct source *file = &p->sources.files[i];
-        if (is_input(file->name) || !recipe_includes(file)) continue;
-        if (file->size > PROJECT_FILE_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "%.200s has more than 1 GiB; list it in " EXCLUSIONS_FILE, file->name);
+        if (project_is_input(file->name) || !recipe_includes(file)) continue;
+        if (p->use == PROJECT_IS_DEPLOYED && file->size > PROJECT_FILE_MAX)
+            return dsdn_fail(error, DSDN_E_TOO_LARGE, "%.200s has more than 1 GiB; list it in " EXCLUSIONS_FILE, file->name);
         rc = add_file(p, DEPLOY_SOURCES "/", file->name, file, error);
     }
     return rc;
@@ -325,7 +343,7 @@ static int add_empty_folders(struct project *p, struct dsdn_error *error)
     for (size_t i = 0; i < p->empty_folders.cnt; i++) {
         const char *folder = p->empty_folders.items[i];
         struct artifact_file *file = &p->files[p->file_cnt];
-        if (is_input(folder)) continue;
+        if (project_is_input(folder)) continue;
         if (asprintf(&file->key, DEPLOY_SOURCES "/%s/" FOLDER_MARK, folder) < 0) return folder_no_memory(error);
         file->source = &mark;
         p->file_cnt++;
@@ -350,7 +368,7 @@ int project_build(struct project *p, struct dsdn_error *error)
     if (!rc && p->is_image) rc = add_empty_folders(p, error);
     if (!rc && !p->is_image && p->intent.type != INTENT_STATIC && !(rc = project_compile(p, error))) rc = add_program(p, error);
     if (!rc) qsort(p->files, p->file_cnt, sizeof *p->files, compare_keys);
-    return rc ? rc : outgoing_check_artifact(p, error);
+    return rc || p->use == PROJECT_RUNS_HERE ? rc : outgoing_check_artifact(p, error);
 }
 
 void project_close(struct project *p)

@@ -30,6 +30,7 @@ struct project {
     const char *dir;
     struct sources sources;
     struct intent intent; /* its type is set */
+    bool is_type_stated;  /* by dsdn.yaml */
     enum project_language language;
     bool has_build_script;
     struct settings settings;
@@ -43,6 +44,7 @@ struct project {
     bool is_ambiguous; /* it has no type, and either pages and a server, or a script that might be one */
 
     /* The caller may set these. */
+    enum { PROJECT_IS_DEPLOYED, PROJECT_RUNS_ON_NODES, PROJECT_RUNS_HERE } use; /* the last: nothing of it is sent */
     bool force;             /* see project_object */
     bool may_become_server; /* it is deployed as a server if the build script makes no pages */
     void (*routine)(void *self, bool begins); /* as in struct deploy_options */
@@ -65,8 +67,15 @@ struct project {
 
 /* project_open reads the folder and the intent, and runs nothing.  The project is closed after a failure too. */
 int project_open(struct project *p, const struct dsdn *client, const char *dir, struct dsdn_error *error);
+/* project_open_as takes it to be of this type, unless dsdn.yaml states one. */
+int project_open_as(struct project *p, const struct dsdn *client, const char *dir, enum intent_type type, struct dsdn_error *error);
 int project_build(struct project *p, struct dsdn_error *error);
 void project_close(struct project *p);
+
+/* project_visibility reads only dsdn.yaml.  *stated is 0 if that says nothing. */
+int project_visibility(const char *dir, enum intent_visibility *stated, struct dsdn_error *error);
+/* Is this source the file `input` of a program that runs once, or in its folder `input`? */
+bool project_is_input(const char *name);
 
 /* project_read_package leaves *package as it is if `dir` has no package.json. */
 int project_read_package(const char *dir, struct package *package, struct dsdn_error *error);

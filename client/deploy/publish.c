@@ -139,7 +139,7 @@ int publish_prepare_bucket(struct store *s, const struct deployment *d, struct d
     return rc;
 }
 
-static bool has_same_intent(const struct deployment *a, const struct deployment *b)
+bool publish_has_same_intent(const struct deployment *a, const struct deployment *b)
 {
     return memcmp(&a->intent, &b->intent, sizeof a->intent) == 0 && a->tier == b->tier && a->max_cost == b->max_cost;
 }
@@ -165,16 +165,17 @@ static int publish(struct publishing *u, struct deployment *d, struct dsdn_error
         d->sent_files += !u->unchanged[i];
         d->sent_bytes += u->unchanged[i] ? 0 : size_of(p, &p->files[i]);
     }
-    bool unchanged = current && !d->sent_files && !s->change_cnt && has_same_intent(current, d);
+    bool unchanged = current && !d->sent_files && !s->change_cnt && publish_has_same_intent(current, d);
     if (unchanged && memcmp(current->origin, d->origin, sizeof d->origin) == 0) {
+        const struct deploy_size size = d->size;
         *d = *current;
+        d->size = size;
         return client_space_keep_alive(s->space, error);
     }
     /* Rollbacks order deployments by their times, so a new origin alone keeps the time. */
     d->time_ms = agent_now(s->client);
     if (current && d->time_ms <= current->time_ms) d->time_ms = current->time_ms + 1;
     if (unchanged) d->time_ms = current->time_ms;
-    if (current && current->outcome == DEPLOY_SUCCEEDED && d->is_image && has_same_intent(current, d)) d->size = current->size;
     s->total = d->sent_bytes;
     rc = publish_prepare_bucket(s, d, error);
     for (size_t i = 0; i < p->file_cnt && !rc; i++)

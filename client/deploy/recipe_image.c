@@ -66,12 +66,14 @@ static int assemble(struct project *p, const struct word_list *programs, struct 
                                     .empty_folders = (const char *const *)p->empty_folders.items,
                                     .packages = (const char *const *)p->recipe.packages.items,
                                     .is_service = p->intent.type == INTENT_SERVICE,
+                                    .runs_once = p->intent.type != INTENT_SERVICE,
                                     .is_compiled = is_go};
     if (!files) return folder_no_memory(error);
     for (size_t i = 0; i < programs->cnt; i += 2)
         files[project.file_cnt++] = (struct local_file){programs->items[i], programs->items[i + 1]};
     for (size_t i = 0; i < p->sources.cnt; i++) {
         const struct source *file = &p->sources.files[i];
+        if (project.runs_once && project_is_input(file->name)) continue;
         if (recipe_includes(file) && !is_replaced(file, programs))
             files[project.file_cnt++] = (struct local_file){file->name, file->real};
         else if (!file->real && *file->name != '.')

@@ -1,13 +1,9 @@
-/* run.c: runs the program of a deployment, from what its bucket has: on nodes if it is public or they are named, and otherwise on this machine. */
+/* run.c: runs the program of a deployment: on nodes if it is public or they are asked for, and otherwise on this machine. */
 #include "client/deploy/private.h"
 
-#include "client/deploy/priority.h"
-#include "client/catalog/run.h"
-#include "client/deploy/outgoing.h"
 #include "client/deploy/size.h"
 #include "client/deploy/tool.h"
-#include "client/local.h"
-#include "client/work/job.h"
+#include "client/work/privacy.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
@@ -18,29 +14,92 @@
 
 #include <stdlib.h>
 
-/* What a workload of WebAssembly asks of a node. */
-static const struct dsdn_row_workload ASKS = {.kind = DSDN_WORK_WASM, .cpu = 1, .memory_mb = 256};
+/* ---- any run ---- */
 
-struct running {
-    struct dsdn *client;
-    const struct deploy_options *options;
-    struct deployment *deployment;
-    bool announces; /* the stages */
-    struct dsdn_run_options run;
-    char name[DEPLOY_NAME_CAP + sizeof ".wasm"];
-    uint8_t *program, *input;
-    char folder[AGENT_PATH_LEN]; /* a copy of the input folder; "": none */
-    const char *folders[1];
+int deploy_check_nodes(const struct deploy_options *options, struct intent_spec spec, struct dsdn_error *error)
+{
+    const bool names_nodes = options->privacy && options->privacy->on_cnt;
+    return names_nodes && (spec.site || !spec.encrypted) ? dsdn_fail(error, DSDN_E_USAGE, "--on is for a service, or for a private program that runs once") : DSDN_OK;
+}
 
-    /* Of an image, which is built from a copy of the deployed sources. */
-    char sources[AGENT_PATH_LEN];
-    struct image_source source;
-    struct local_image image;
-    struct image_run image_run;
-    bool measured, stays_here; /* in this call; it has exceeded every limit, so no node gets it */
-};
+static const struct deploy_running *running_of(const struct deploy_options *o)
+{
+    static const struct deploy_running defaults;
+    return o->running ? o->running : &defaults;
+}
 
-/* ---- fetching the files ---- */
+static int make_request(const struct deploy_options *o, const struct deployment *d, struct program_request *r, struct dsdn_error *error)
+{
+    *r = running_of(o)->request;
+    r->images.refresh |= o->refresh;
+    r->force = o->force;
+    r->is_private = o->privacy && !r->is_local;
+    r->is_local |= !o->privacy && d->spec.runs != INTENT_RUNS_ON_NODES;
+    if (!r->run.copies) r->run.copies = d->spec.copies;
+    if (d->spec.site && !r->is_local) return dsdn_fail(error, DSDN_E_USAGE, "%s is a web app, whose handler runs only on this machine; leave out --private", d->name);
+    if (!r->is_local || !running_of(o)->node_option) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect: %s runs on this machine, unless you pass --private or --on", running_of(o)->node_option, d->name);
+}
+
+/* Only the run that was just measured gets no more than its size.  Others may have other code or input. */
+static void apply_size(struct program *p, struct deploy_size size, bool is_local, bool was_measured)
+{
+    struct dsdn_run_options *o = &p->options;
+    if (!o->memory_mb && size.memory_mb > DSDN_MACHINE_SMALL_MIB) o->memory_mb = size.memory_mb;
+    if (o->seconds || o->steps) return;
+    if (was_measured || (is_local && size.seconds > JOB_FAST_SECONDS)) o->seconds = size.seconds;
+    p->least_seconds = size.seconds;
+}
+
+static int submit(const struct program *p, const struct deploy_options *o, uint8_t workload[32], struct dsdn_error *error)
+{
+    struct work_terms terms = running_of(o)->terms;
+    char hex[65];
+    terms.privacy = o->privacy;
+    int rc = program_submit(p, &p->options, &terms, workload, error);
+    dsdn_hex_encode(workload, 32, hex);
+    if (!rc && !running_of(o)->no_wait) agent_info(p->source.client, TR(p->source.client, "workload %s"), hex);
+    return rc;
+}
+
+static int await(const struct program *p, struct deploy_run *run, struct dsdn_error *error)
+{
+    return dsdn_get_result(p->source.client, run->workload, p->options.store_wanted || p->options.data, &run->result, error);
+}
+
+static uint8_t count_nodes(const struct program *p, const uint8_t workload[32])
+{
+    const struct dsdn_state *s = p->source.client->connected ? follower_state(&p->source.client->follower) : NULL;
+    const uint32_t row = s ? dsdn_workload_find(s, workload) : DSDN_NO_ROW;
+    const uint32_t cnt = row == DSDN_NO_ROW ? p->options.nodes : dsdn_workload_at(s, row)->replicas;
+    return cnt ? (uint8_t)cnt : 1;
+}
+
+/* The result of a private run has named its nodes. */
+static void say_where(const struct program *p, const struct deployment *d, const struct deploy_run *run)
+{
+    const struct dsdn *a = p->source.client;
+    const bool was_here = dsdn_zero32(run->workload);
+    if (!p->run.image && !run->result->exited && !run->result->steps) return;
+    if (was_here && d->spec.runs == INTENT_RUNS_HERE)
+        agent_info(a, "%s", TR(a, "The program ran on this machine: it is private, and nodes see what they compute."));
+    else if (was_here && d->spec.runs == INTENT_RUNS_AT_GATEWAY)
+        agent_info(a, "%s", TR(a, "The handler ran on this machine, not at a gateway."));
+    else if (was_here || !p->options.is_public)
+        return;
+    else if (count_nodes(p, run->workload) == 1)
+        agent_info(a, "%s", TR(a, "The program ran on a node of the network."));
+    else
+        agent_info(a, TR(a, "The program ran on %u nodes of the network."), count_nodes(p, run->workload));
+}
+
+void deploy_run_free(struct deploy_run *run)
+{
+    if (run->result) dsdn_free_result(run->result);
+    run->result = NULL;
+}
+
+/* ---- a stored deployment ---- */
 
 static int copy_file(struct store *s, const char *key, const char *name, struct folder_tree *tree, struct dsdn_error *error)
 {
@@ -76,302 +135,197 @@ static int copy_folder(struct store *s, const char *prefix, char folder[AGENT_PA
     return rc;
 }
 
-int deploy_check_nodes(const struct deploy_options *options, struct intent_spec spec, struct dsdn_error *error)
+static int fetch(struct deployed_program *x, struct dsdn *client, const struct deploy_options *o, struct program_stored *stored, struct dsdn_error *error)
 {
-    return options->privacy && (spec.site || !spec.encrypted) ? dsdn_fail(error, DSDN_E_USAGE, "--on is for a service, or for a private program that runs once") : DSDN_OK;
-}
-
-static int fetch(struct running *r, struct deployment *d, struct dsdn_error *error)
-{
+    struct deployment *d = &x->deployment;
     struct store s;
-    int rc = store_find(&s, r->client, r->options, false, d, error);
+    int rc = store_find(&s, client, o, false, d, error);
     if (!rc && d->spec.runs == INTENT_RUNS_NOTHING) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is a static site, and has no program", d->name);
     if (!rc && d->intent.type == INTENT_SERVICE) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is a service", d->name);
-    if (!rc) rc = deploy_check_nodes(r->options, d->spec, error);
-    if (!rc && d->is_image) rc = copy_folder(&s, DEPLOY_SOURCES "/", r->sources, error);
-    if (!rc && !d->is_image) rc = store_read(&s, s.bucket, d->spec.site ? HANDLER_KEY : DEPLOY_PROGRAM, DSDN_WASI_PROGRAM_MAX, &r->program, &r->run.program_len, error);
-    if (!rc && !r->run.input && (rc = store_read(&s, s.bucket, DEPLOY_INPUT, DSDN_WASM_INPUT_MAX, &r->input, &r->run.input_len, error)) == DSDN_E_NOT_FOUND)
+    if (!rc && d->spec.site) rc = deploy_check_nodes(o, d->spec, error);
+    if (!rc) rc = make_request(o, d, &x->request, error);
+    if (!rc && d->is_image) rc = copy_folder(&s, DEPLOY_SOURCES "/", x->sources, error);
+    if (!rc && !d->is_image) rc = store_read(&s, s.bucket, d->spec.site ? HANDLER_KEY : DEPLOY_PROGRAM, DSDN_WASI_PROGRAM_MAX, &x->module, &stored->module.len, error);
+    if (!rc && !x->request.run.input && (rc = store_read(&s, s.bucket, DEPLOY_INPUT, DSDN_WASM_INPUT_MAX, &x->input, &stored->input.len, error)) == DSDN_E_NOT_FOUND)
         rc = DSDN_OK;
-    if (!rc) rc = copy_folder(&s, DEPLOY_INPUT "/", r->folder, error);
-    r->folders[0] = r->folder;
-    r->run.folders = r->folders;
-    r->run.folder_cnt = *r->folder != 0;
-    r->run.program_bytes = r->program;
-    r->run.input_bytes = r->input;
+    if (!rc) rc = copy_folder(&s, DEPLOY_INPUT "/", x->input_folder, error);
+    *stored = (struct program_stored){.name = d->name,
+                                      .intent = d->intent,
+                                      .max_cost = d->max_cost,
+                                      .sources = d->is_image ? x->sources : NULL,
+                                      .module = {x->module, stored->module.len},
+                                      .input = {x->input, stored->input.len},
+                                      .input_folder = *x->input_folder ? x->input_folder : NULL};
     return store_close(&s, rc);
 }
 
-/* ---- images ---- */
-
-static bool is_on_nodes(const struct running *r)
+int deployed_program_open(struct deployed_program *x, struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
 {
-    return r->deployment->spec.runs == INTENT_RUNS_ON_NODES || r->options->privacy;
-}
-
-/* Emulation serves only to make nodes agree. */
-static int build_image(struct running *r, struct dsdn_error *error)
-{
-    struct server_needs needs;
-    struct project p;
-    int rc = project_open(&p, r->client, r->sources, error);
-    if (!rc && p.other_type) rc = recipe_keep_type(&p, r->deployment->intent.type, error);
-    if (!rc && !p.is_image) rc = dsdn_fail(error, DSDN_E_USAGE, "the deployed files lack the program or " INTENT_FILE "; check " EXCLUSIONS_FILE);
-    if (!rc) rc = recipe_image(&p, &r->source.builder, &r->image, &needs, error);
-    r->run.memory_mb = (uint32_t)p.settings.numbers[SETTING_MEMORY];
-    r->image_run.image = &r->image;
-    if (!is_on_nodes(r) || r->deployment->intent.type == INTENT_AI) r->image_run.mode = DSDN_IMAGE_PREFERS_FAST;
-    project_close(&p);
+    struct program_stored stored = {.name = NULL};
+    *x = (struct deployed_program){.module = NULL};
+    int rc = fetch(x, client, options, &stored, error);
+    if (!rc) rc = program_open_stored(&x->program, &x->request, client, &stored, error);
+    if (!rc && x->deployment.is_image) apply_size(&x->program, x->deployment.size, x->request.is_local, false);
     return rc;
 }
 
-/* Nodes run a private module in an image too. */
-static int open_images(struct running *r, struct dsdn_error *error)
+int deployed_program_close(struct deployed_program *x, int rc)
 {
-    const struct image_settings settings = {.refresh = r->options->refresh};
-    r->image_run.source = &r->source;
-    int rc = image_source_open(&r->source, &settings, &r->client->options, r->client, error);
-    return rc || !r->deployment->is_image ? rc : build_image(r, error);
+    (void)program_close(&x->program, rc);
+    scratch_remove(x->sources);
+    scratch_remove(x->input_folder);
+    free(x->module);
+    free(x->input);
+    return rc;
 }
 
-/* Only the run that was just measured gets no more than its size.  Others may have other code or input. */
-static void apply_size(struct running *r)
+int deploy_exec(struct dsdn *client, const struct deploy_options *options, struct deploy_run *run, struct dsdn_error *error)
 {
-    const struct deploy_size *size = &r->deployment->size;
-    if (!r->run.memory_mb && size->memory_mb > DSDN_MACHINE_SMALL_MIB) r->run.memory_mb = size->memory_mb;
-    if (r->measured) r->run.seconds = size->seconds;
-    if (!is_on_nodes(r) && size->seconds > JOB_FAST_SECONDS) r->run.seconds = size->seconds;
+    struct deployed_program x;
+    const struct program *p = &x.program;
+    *run = (struct deploy_run){.result = NULL};
+    int rc = deployed_program_open(&x, client, options, error);
+    run->is_service = x.deployment.intent.type == INTENT_SERVICE;
+    if (!rc) rc = x.request.is_local ? program_run_here(p, &p->options, &run->result, error) : submit(p, options, run->workload, error);
+    if (!rc && !x.request.is_local && !running_of(options)->no_wait) rc = await(p, run, error);
+    if (run->result) say_where(p, &x.deployment, run);
+    return deployed_program_close(&x, rc);
 }
 
-/* *result is set if this run is the deployment's: it is private, or no limit suffices. */
-static int measure(struct running *r, struct dsdn_result **result, struct dsdn_error *error)
+/* ---- a new deployment: before its upload ---- */
+
+/* The limits of a run that has succeeded serve the next version too. */
+static int inherit_size(struct dsdn *client, const struct deploy_options *o, struct deployment *d, struct dsdn_error *error)
 {
-    struct deploy_size *size = &r->deployment->size;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (is_on_nodes(r)) agent_info(r->client, "%s", TR(r->client, "measuring the program on this machine, to set its limits"));
-    int rc = deploy_measure(&r->image_run, &r->run, size, result, &why);
-    if (rc && (rc == DSDN_E_INTERRUPTED || !is_on_nodes(r))) return client_fail(error, &why);
-    if (rc) agent_info(r->client, TR(r->client, "it gets the default limits, because it cannot be measured here: %s"), why.message);
-    r->measured = !rc;
-    r->stays_here = !rc && is_on_nodes(r) && !size->seconds;
-    if (rc || r->stays_here || !is_on_nodes(r)) return DSDN_OK;
-    agent_info(r->client, TR(r->client, "it gets %s and %u MiB"), TR_COUNTED(r->client, size->seconds, "second", "seconds"), size->memory_mb);
-    dsdn_free_result(*result);
-    *result = NULL;
+    struct deployment current;
+    int rc = deploy_find(client, o, &current, &why);
+    if (!rc && current.outcome == DEPLOY_SUCCEEDED && publish_has_same_intent(&current, d)) d->size = current.size;
+    return !rc || rc == DSDN_E_NOT_FOUND ? DSDN_OK : client_fail(error, &why);
+}
+
+/* Without one the run would be refused, but only after the upload. */
+static int find_machine(struct program *p, struct dsdn_error *error)
+{
+    struct local_layer machine;
+    if (p->run.mode == DSDN_IMAGE_PREFERS_FAST) return DSDN_OK;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = image_source_machine(&p->source, dsdn_machine_fit((uint64_t)p->options.memory_mb << 20), &machine, &why);
+    if (rc != DSDN_E_NOT_FOUND || strstr(why.message, "--fast")) return rc ? client_fail(error, &why) : DSDN_OK;
+    return dsdn_fail(error, rc, "%.300s, or add --fast, which needs no emulation", why.message);
+}
+
+/* *crash is set only if the program has failed. */
+static int try_image(struct first_run *first, struct deployment *d, struct dsdn_result **crash, struct dsdn_error *error)
+{
+    struct program *p = &first->program;
+    const struct dsdn *a = p->source.client;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = find_machine(p, error);
+    if (rc || d->size.seconds) return rc;
+    agent_info(a, "%s", TR(a, "measuring the program on this machine, to set its limits"));
+    rc = deploy_measure(&p->run, &p->options, &d->size, crash, &why);
+    if (rc == DSDN_E_INTERRUPTED || rc == DSDN_E_USAGE) return client_fail(error, &why);
+    if (rc) agent_info(a, TR(a, "it gets the default limits, because it cannot be measured here: %s"), why.message);
+    if (rc || (*crash)->failure.code) return DSDN_OK;
+    first->was_measured = true;
+    agent_info(a, TR(a, "it gets %s and %u MiB"), TR_COUNTED(a, d->size.seconds, "second", "seconds"), d->size.memory_mb);
+    dsdn_free_result(*crash);
+    *crash = NULL;
     return DSDN_OK;
 }
 
-/* ---- nodes ---- */
-
-/* True also if no node computes at all, which the submission then reports. */
-static bool has_free_processor(const struct dsdn_state *state)
+/* The submission makes such a trial too, but only after the upload. */
+static int try_module(const struct program *p, struct dsdn_result **crash, struct dsdn_error *error)
 {
-    const struct dsdn_table *table = &state->tables[dsdn_TABLE_worker];
-    bool any = false;
-    for (uint32_t row = 0; row < table->row_end; row++) {
-        const struct dsdn_row_worker *w = dsdn_worker_at(state, row);
-        if (!dsdn_table_live(table, row) || !w->on_ring || !dsdn_worker_fits(w, &ASKS)) continue;
-        if (w->busy < w->slots) return true;
-        any = true;
+    struct dsdn_wasm_image end;
+    struct job j;
+    int rc = client_job_load(&j, p->source.builder.options, &p->options, true, error);
+    if (!rc) rc = client_job_advance(&j, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, &end, error);
+    client_job_close(&j);
+    if (rc || end.status == DSDN_WASM_RUNNING || (end.status == DSDN_WASM_RETURNED && !end.code)) return rc;
+    if ((rc = program_run_here(p, &p->options, crash, error)) || (*crash)->failure.code) return rc;
+    dsdn_free_result(*crash); /* with another seed it has succeeded */
+    *crash = NULL;
+    return DSDN_OK;
+}
+
+int deploy_prepare_run(struct first_run *first, struct dsdn *client, const struct deploy_options *options, struct project *project,
+                       struct deployment *d, struct deploy_run *run, struct dsdn_error *error)
+{
+    struct program *p = &first->program;
+    int rc = make_request(options, d, &first->request, error);
+    first->request.run.days = 0; /* those of a deployment are for its bucket */
+    if (!rc) rc = program_open_built(p, &first->request, client, project, d->name, error);
+    if (!rc && d->is_image) rc = inherit_size(client, options, d, error);
+    if (rc || first->request.is_local) return rc;
+    if (d->is_image)
+        rc = try_image(first, d, &run->result, error);
+    else if (p->options.is_public && !d->spec.heavy)
+        rc = try_module(p, &run->result, error);
+    if (rc || !run->result) return rc;
+    if (options->force) {
+        agent_warn(client, "%s", TR(client, "warning: the program failed in a trial on this machine, so it is deployed but not run on nodes"));
+        return DSDN_OK;
     }
-    return !any;
+    agent_warn(client, "%s", TR(client, "The program failed in a trial on this machine, so nothing was uploaded; --force deploys it anyway."));
+    return client_fail(error, &run->result->failure);
 }
 
-static int await_free_processor(struct dsdn *a, struct dsdn_error *error)
-{
-    uint64_t begun = clock_ticks();
-    int rc = DSDN_OK;
-    for (bool told = false; !rc && !has_free_processor(follower_state(&a->follower)); told = true) {
-        if (clock_ticks() - begun > a->timeout_ms)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no processor became free, and the priority is low; try again, or raise --timeout");
-        if (!told) agent_info(a, "%s", TR(a, "the priority is low: waiting until a processor is free"));
-        rc = agent_turn(a, 1000, error);
-    }
-    return rc;
-}
-
-int deploy_schedule(struct dsdn *client, struct intent_spec *spec, struct dsdn_error *error)
-{
-    struct job job = {.asks = ASKS};
-    int rc = agent_begin(client, AGENT_PLANS, error);
-    if (rc) return rc;
-    job.asks.replicas = spec->nodes;
-    if (spec->nodes > 1 && client_job_taken(&job, client, NULL)) {
-        agent_warn(client, "%s", TR(client, "warning: the network has no second operator to check the result; one node runs it"));
-        spec->nodes = 1;
-    }
-    return agent_end(client, spec->patient ? await_free_processor(client, error) : DSDN_OK);
-}
-
-static int submit(const struct running *r, uint8_t workload[32], struct dsdn_error *error)
-{
-    const struct deployment *d = r->deployment;
-    const struct work_terms terms = {.privacy = r->options->privacy, .ceiling = d->max_cost, .keeps_steps = d->spec.heavy, .least_seconds = d->size.seconds};
-    if (r->image_run.source) return image_run_submit(&r->image_run, &r->run, &terms, workload, error);
-    return terms.ceiling ? client_run_on_terms(r->client, &r->run, &terms, workload, error)
-                         : client_run_workload(r->client, &r->run, !terms.keeps_steps, workload, error);
-}
-
-/* The deployment has checked its own files.  A pipe can be read only once, so its bytes are kept. */
-static int check_given(struct running *r, struct dsdn_error *error)
-{
-    const char *path = client_input_path(r->run.input);
-    struct dsdn_run_options given = {
-        .input = r->run.input, .arguments = r->run.arguments, .argument_cnt = r->run.argument_cnt};
-    if (path && client_is_stream(path)) {
-        const int rc = client_read_input(&r->client->options, path, DSDN_WASM_INPUT_MAX, &r->input, &given.input_len, error);
-        if (rc) return rc;
-        r->run.input = given.input = NULL;
-        r->run.input_bytes = given.input_bytes = r->input;
-        r->run.input_len = given.input_len;
-    }
-    return outgoing_check_run(r->client, &(struct outgoing_run){&given, .force = r->options->force}, error);
-}
-
-static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_result **result, struct dsdn_error *error)
-{
-    const struct intent_spec *spec = &r->deployment->spec;
-    char hex[65];
-    struct intent_spec on_nodes = intent_compile((struct intent){r->deployment->intent.type, r->deployment->intent.priority, INTENT_PUBLIC});
-    int rc = r->announces || r->options->privacy ? DSDN_OK : check_given(r, error);
-    if (!rc) rc = deploy_schedule(r->client, &on_nodes, error);
-    r->deployment->spec.nodes = on_nodes.nodes;
-    r->run.nodes = r->options->privacy && r->deployment->intent.type != INTENT_AI ? 0 : spec->nodes; /* 0: as --on implies */
-    r->run.copies = spec->copies;
-    r->run.days = r->announces ? 0 : r->options->days; /* the days of a deployment are for its bucket */
-    if (!rc) rc = submit(r, workload, error);
-    if (rc) return rc;
-    dsdn_hex_encode(workload, 32, hex);
-    agent_info(r->client, TR(r->client, "workload %s"), hex);
-    if (r->announces) deploy_stage(r->client, r->options, DEPLOY_WAITING);
-    return dsdn_get_result(r->client, workload, false, result, error);
-}
-
-/* ---- one run ---- */
-
-static uint8_t *copy_of(const uint8_t *bytes, size_t len)
-{
-    uint8_t *copy = malloc(len + 1);
-    return copy && len ? memcpy(copy, bytes, len) : copy;
-}
-
-static int keep_result(const struct dsdn_result *result, struct deploy_run *run, struct dsdn_error *error)
-{
-    run->output = copy_of(result->output, run->output_len = result->output_len);
-    run->log = copy_of(result->log, run->log_len = result->log_len);
-    run->exit_code = result->exited && result->failure.code != DSDN_E_PROOF ? (int64_t)result->exit_code : -1;
-    run->steps = result->steps;
-    run->failure = result->failure;
-    run->ended = run->output && run->log;
-    return run->ended ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
-}
-
-static void say_where(const struct running *r)
-{
-    const struct intent_spec *spec = &r->deployment->spec;
-    if (r->options->privacy && !r->stays_here) return; /* the result has named its nodes */
-    if (r->stays_here)
-        agent_info(r->client, "%s", TR(r->client, "The program reached a limit on this machine, so it was not sent to nodes."));
-    else if (spec->runs == INTENT_RUNS_HERE)
-        agent_info(r->client, "%s", TR(r->client, "The program ran on this machine: it is private, and nodes see what they compute."));
-    else if (spec->runs == INTENT_RUNS_AT_GATEWAY)
-        agent_info(r->client, "%s", TR(r->client, "The handler ran on this machine, not at a gateway."));
-    else if (spec->nodes == 1)
-        agent_info(r->client, "%s", TR(r->client, "The program ran on a node of the network."));
-    else
-        agent_info(r->client, TR(r->client, "The program ran on %u nodes of the network."), spec->nodes);
-}
-
-static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_error *error)
-{
-    struct dsdn_result *result = NULL;
-    r->run.struct_size = sizeof r->run;
-    (void)snprintf(r->name, sizeof r->name, "%s%s", r->deployment->name, r->deployment->is_image ? "" : ".wasm");
-    r->run.program = r->name;
-    bool uses_image = r->deployment->is_image || r->options->privacy;
-    r->run.steps = uses_image ? 0 : r->deployment->spec.steps;
-    int rc = uses_image ? open_images(r, error) : DSDN_OK;
-    bool is_sized = r->deployment->size.seconds && r->deployment->outcome != DEPLOY_FAILED;
-    if (!rc && r->announces && r->deployment->is_image && !is_sized) rc = measure(r, &result, error);
-    if (r->deployment->is_image) apply_size(r);
-    if (!rc && !result)
-        rc = is_on_nodes(r) ? run_on_nodes(r, run->workload, &result, error)
-             : uses_image   ? image_run_here(&r->image_run, &r->run, &result, error)
-                            : dsdn_run_local(&r->client->options, &r->run, &result, error);
-    if (!rc) rc = keep_result(result, run, error);
-    if (!rc && (result->exited || result->steps || uses_image)) say_where(r);
-    if (!rc && r->announces && r->deployment->is_image && is_sized && deploy_reached_limit(result))
-        agent_warn(r->client, "%s", TR(r->client, "warning: the limits were measured for an earlier version; deploy again to measure this one"));
-    if (!rc && !uses_image && !result->exited && result->failure.code == DSDN_E_INCOMPLETE && result->steps >= r->run.steps) /* a deployment has no --steps */
-        dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "the program used up its steps: type %s allows %llu",
-                  intent_value_name(INTENT_TYPE, r->deployment->intent.type), (unsigned long long)r->run.steps);
-    dsdn_free_result(result);
-    return rc;
-}
-
-static int end_running(struct running *r, int rc)
-{
-    scratch_remove(r->folder);
-    scratch_remove(r->sources);
-    local_image_free(&r->image);
-    image_source_close(&r->source);
-    free(r->program);
-    free(r->input);
-    return rc;
-}
-
-void deploy_run_free(struct deploy_run *run)
-{
-    free(run->output);
-    free(run->log);
-    run->output = run->log = NULL;
-}
-
-int deploy_exec(struct dsdn *client, const struct deploy_options *options, const char *const *arguments, uint32_t argument_cnt, const char *input,
-                struct deploy_run *run, struct dsdn_error *error)
-{
-    struct deployment d = {.time_ms = 0};
-    struct running r = {client, options, &d, .run = {.input = input, .arguments = arguments, .argument_cnt = argument_cnt}};
-    *run = (struct deploy_run){.exit_code = -1};
-    int rc = fetch(&r, &d, error);
-    run->is_service = d.intent.type == INTENT_SERVICE;
-    return end_running(&r, rc ? rc : run_fetched(&r, run, error));
-}
-
-/* ---- the run of a new deployment ---- */
+/* ---- a new deployment: after its upload ---- */
 
 static int check_current(const struct deployment *ours, const struct deployment *found, struct dsdn_error *error)
 {
     return found->time_ms == ours->time_ms ? DSDN_OK : dsdn_fail(error, DSDN_E_EXISTS, "%s has been replaced by another deployment meanwhile", ours->name);
 }
 
-static int store_result(const struct running *r, const struct deploy_run *run, struct dsdn_error *error)
+static int store_result(struct dsdn *client, const struct deploy_options *o, struct deployment *d, const struct deploy_run *run, struct dsdn_error *error)
 {
-    struct deployment *d = r->deployment, found;
+    const struct dsdn_result *r = run->result;
+    struct deployment found;
     struct bucket_version replaced;
     struct store s;
     memcpy(d->workload, run->workload, 32);
-    d->outcome = run->failure.code ? DEPLOY_FAILED : DEPLOY_SUCCEEDED;
-    (void)snprintf(d->ending, sizeof d->ending, "%.*s", DEPLOY_ENDING_CAP - 1, run->failure.code ? run->failure.message : "");
+    d->outcome = r->failure.code ? DEPLOY_FAILED : DEPLOY_SUCCEEDED;
+    (void)snprintf(d->ending, sizeof d->ending, "%.*s", DEPLOY_ENDING_CAP - 1, r->failure.code ? r->failure.message : "");
     d->ending[dsdn_shown(d->ending, strlen(d->ending))] = 0;
-    int rc = store_find(&s, r->client, r->options, true, &found, error);
+    int rc = store_find(&s, client, o, true, &found, error);
     if (!rc) rc = check_current(d, &found, error);
     if (!rc) rc = store_version(&s, &replaced, error);
-    if (!rc) rc = client_space_fund(s.space, &(struct space_need){run->output_len + run->log_len + DEPLOY_RECORD_MAX, 3, 0, NULL}, error);
-    if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_OUTPUT, run->output_len, run->output, -1}, error);
-    if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_LOG, run->log_len, run->log, -1}, error);
+    if (!rc) rc = client_space_fund(s.space, &(struct space_need){r->output_len + r->log_len + DEPLOY_RECORD_MAX, 3, 0, NULL}, error);
+    if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_OUTPUT, r->output_len, r->output, -1}, error);
+    if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_LOG, r->log_len, r->log, -1}, error);
     if (!rc) rc = store_commit(&s, d, replaced, error);
     return store_close(&s, rc ? rc : store_flush(&s, error));
 }
 
-int deploy_first_run(struct dsdn *client, const struct deploy_options *options, struct deployment *d, struct deploy_run *run, struct dsdn_error *error)
+/* On this machine, the run that measures an image is the deployment's own. */
+static int run_new(struct first_run *first, const struct deploy_options *o, struct deployment *d, struct deploy_run *run, struct dsdn_error *error)
 {
-    struct running r = {client, options, d, .announces = true};
-    struct deployment found;
+    struct program *p = &first->program;
+    if (first->request.is_local && d->is_image && !d->size.seconds) return deploy_measure(&p->run, &p->options, &d->size, &run->result, error);
+    if (d->is_image) apply_size(p, d->size, first->request.is_local, first->was_measured);
+    if (first->request.is_local) return program_run_here(p, &p->options, &run->result, error);
+    int rc = submit(p, o, run->workload, error);
+    if (rc) return rc;
+    if (p->options.is_public) d->spec.nodes = count_nodes(p, run->workload);
+    deploy_stage(p->source.client, o, DEPLOY_WAITING);
+    return await(p, run, error);
+}
+
+int deploy_first_run(struct first_run *first, const struct deploy_options *options, struct deployment *d, struct deploy_run *run, struct dsdn_error *error)
+{
+    struct dsdn *client = first->program.source.client;
+    const bool has_inherited_size = d->size.seconds && !first->was_measured && !run->result;
     deploy_stage(client, options, DEPLOY_SCHEDULING);
-    int rc = fetch(&r, &found, error);
-    if (!rc) rc = check_current(d, &found, error);
-    if (!rc) rc = run_fetched(&r, run, error);
-    if (!rc && dsdn_zero32(run->workload)) deploy_stage(client, options, DEPLOY_WAITING); /* for them to store the result */
-    if (!rc) rc = store_result(&r, run, error);
-    return end_running(&r, rc || !run->failure.code ? rc : client_fail(error, &run->failure));
+    if (!run->result) {
+        const int rc = run_new(first, options, d, run, error);
+        if (rc) return rc;
+        say_where(&first->program, d, run);
+    }
+    if (has_inherited_size && deploy_reached_limit(run->result))
+        agent_warn(client, "%s", TR(client, "warning: the limits were measured for an earlier version; deploy again to measure this one"));
+    if (dsdn_zero32(run->workload)) deploy_stage(client, options, DEPLOY_WAITING); /* for them to store the result */
+    const int rc = store_result(client, options, d, run, error);
+    return rc || !run->result->failure.code ? rc : client_fail(error, &run->result->failure);
 }

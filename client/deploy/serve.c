@@ -128,7 +128,7 @@ static int open_services(struct serving *v, struct dsdn_error *error)
     return service_proxy_open(&options, &v->services, error);
 }
 
-static int open_parts(struct serving *v, uint16_t port, struct dsdn_error *error)
+static int open_parts(struct serving *v, const struct deploy_serving *how, struct dsdn_error *error)
 {
     const struct client_space *space = v->store.space;
     const struct sites_options sites = {.remote = remote_calls(space->remote),
@@ -145,9 +145,11 @@ static int open_parts(struct serving *v, uint16_t port, struct dsdn_error *error
     int rc = loop_watch(&v->loop, dsdn_carry_fd(space->client->transfers.carrier), error);
     if (!rc) rc = workers_new(HANDLER_THREADS, loop_wake, &v->loop, &v->jobs, error);
     if (!rc) rc = sites_open(&sites, &v->sites, error);
-    if (!rc) rc = handlers_open(&(struct handlers_options){.sites = v->sites, .jobs = v->jobs, .line = on_line, .self = v}, &v->handlers, error);
+    const struct handlers_options handlers = {
+        .sites = v->sites, .jobs = v->jobs, .run_seed = how->seed, .run_start_s = how->start_s, .line = on_line, .self = v};
+    if (!rc) rc = handlers_open(&handlers, &v->handlers, error);
     if (!rc) rc = open_services(v, error);
-    return rc ? rc : listen_on_loopback(v, port, error);
+    return rc ? rc : listen_on_loopback(v, how->port, error);
 }
 
 static void close_parts(struct serving *v)
@@ -175,15 +177,17 @@ static int serve(struct serving *v, struct dsdn_error *error)
     return rc == DSDN_E_INTERRUPTED ? DSDN_OK : rc;
 }
 
-int deploy_serve(struct dsdn *client, const struct deploy_options *options, uint16_t port, void (*ready)(void *self, const char *url),
-                 struct dsdn_error *error)
+int deploy_serve(struct dsdn *client, const struct deploy_options *options, const struct deploy_serving *how,
+                 void (*ready)(void *self, const char *url), struct dsdn_error *error)
 {
     struct serving v = {.jobs = NULL};
     char url[DEPLOY_URL_CAP];
     int rc = store_find(&v.store, client, options, false, &v.deployment, error);
     if (!rc && !v.deployment.spec.site) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is not a site; `dsdn exec` runs its program", v.deployment.name);
+    if (!rc && (how->seed || how->start_s) && v.deployment.intent.type != INTENT_WEB_APP)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--seed and --time are for a handler, and %s has none", v.deployment.name);
     if (rc || (rc = loop_open(&v.loop, error))) return store_close(&v.store, rc);
-    if (!(rc = open_parts(&v, port, error))) {
+    if (!(rc = open_parts(&v, how, error))) {
         (void)snprintf(url, sizeof url, "http://%s:%u/", v.host, dsdn_server_port(v.servers[0]));
         ready(options->self, url);
         rc = serve(&v, error);

@@ -50,7 +50,7 @@ int deploy_measure(const struct image_run *run, const struct dsdn_run_options *o
     const struct dsdn_options *callbacks = run->source->builder.options;
     struct dsdn_run_options o = *options;
     *size = (struct deploy_size){0, 0};
-    o.seconds = JOB_SECONDS_MAX;
+    if (!o.seconds && !o.steps) o.seconds = JOB_SECONDS_MAX;
     if (!o.memory_mb) o.memory_mb = DSDN_MACHINE_SMALL_MIB;
     for (;; o.memory_mb *= 2) {
         int rc = image_run_here(run, &o, result, error);

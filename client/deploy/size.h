@@ -9,7 +9,7 @@
 #include "client/deploy/deploy.h"
 
 /* *result is that of the last run.  *size stays zero if that has reached a limit, which no node would raise.
- * Memory that the options name is kept. */
+ * Limits that the options name are kept. */
 int deploy_measure(const struct image_run *run, const struct dsdn_run_options *options,
                    struct deploy_size *size, struct dsdn_result **result, struct dsdn_error *error);
 

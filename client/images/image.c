@@ -70,7 +70,7 @@ int build_add_sources(struct image_builder *b, const char *work, struct local_im
 {
     char root[PATH_MAX];
     uint8_t hash[32] = {0};
-    struct local_layer layer;
+    struct local_layer layer = {.is_code = true};
     int rc = client_path(work, "root", root, error);
     if (!rc) rc = tree_hash(root, hash, error);
     const time_t age = hash[0] << 16 | hash[1] << 8 | hash[2];

@@ -19,7 +19,7 @@
 #define LOCAL_TREE_SUFFIX                                                                                    \
     ".tree" /* after the path of a layer: its extracted copy, which is evicted with it */
 
-enum { LOCAL_LAYERS_MAX = 4, LOCAL_NAME_CAP = 64, LOCAL_PLATFORM_CAP = 128 };
+enum { LOCAL_LAYERS_MAX = 8, LOCAL_NAME_CAP = 64, LOCAL_PLATFORM_CAP = 128 };
 
 /* Owned strings.  `items` is NULL, or ends with NULL. */
 struct word_list {
@@ -40,6 +40,7 @@ struct local_layer {
     uint8_t hash[32];
     uint64_t size;
     char path[PATH_MAX]; /* "": a published layer that has not been fetched */
+    bool is_code;        /* it has the user's code, and so changes with each edit */
 };
 
 /* A base is an image too, without a command. */
@@ -128,6 +129,7 @@ struct local_project {
     const char *requirements;    /* Python: a file; NULL: requirements.txt, else pyproject.toml */
     const char *const *packages; /* Python: further requirements, such as a server; NULL, or ends with NULL */
     bool is_service;             /* Python: its SQLite databases are kept in /data */
+    bool runs_once;              /* its bulk gets a layer of its own (bulk.h) */
     bool is_compiled; /* it gets no dependencies, and needs the base only for a shell and the like */
 };
 

@@ -1,6 +1,7 @@
 #include "client/images/project.h"
 
 #include "client/images/build.h"
+#include "client/images/bulk.h"
 #include "log/io.h"
 #include "log/lines.h"
 #include "log/store/remove_tree.h"
@@ -213,18 +214,44 @@ static int add_dependencies(struct image_builder *b, const struct local_project 
     return rc;
 }
 
+/* Leaves the other files in *rest, whose list the caller frees.  Lists of packages stay, to be cleaned. */
+static int take_bulk(const struct local_project *project, struct bulk_tree *bulk, struct local_project *rest,
+                     struct dsdn_error *error)
+{
+    int rc = choose_files(project, rest, error);
+    struct local_file *files = (struct local_file *)rest->files;
+    for (size_t i = 0; !rc && project->runs_once && i < rest->file_cnt; i++) {
+        char path[PATH_MAX];
+        rc = build_source_path(project->folder, &files[i], path, error);
+        if (!rc && !matches(package_lists, files[i].name)) rc = bulk_tree_add(bulk, files[i].name, path, error);
+    }
+    if (rc) return rc;
+    bulk_tree_divide(bulk);
+    size_t kept = 0;
+    for (size_t i = 0; i < rest->file_cnt; i++)
+        if (!bulk_tree_has_bulk(bulk, files[i].name)) files[kept++] = files[i];
+    rest->file_cnt = kept;
+    return DSDN_OK;
+}
+
 int local_image_of_project(struct image_builder *b, const struct local_project *project,
                            struct local_image *image, struct dsdn_error *error)
 {
     char work[PATH_MAX] = "", app[PATH_MAX];
+    struct bulk_tree bulk = {.target = LOCAL_APP_FOLDER};
+    struct local_project rest = {.files = NULL};
     *image = (struct local_image){0};
     int rc = build_needs(WORDS("mkfs.erofs"), error);
+    if (!rc) rc = take_bulk(project, &bulk, &rest, error);
     if (!rc) rc = build_cache_scratch(b, work, error);
     if (!rc) rc = tree_make_folder(work, "root" LOCAL_APP_FOLDER, app, error);
-    if (!rc) rc = local_project_copy(project, app, error);
+    if (!rc) rc = local_project_copy(&rest, app, error);
     if (!rc) rc = local_image_of_base(b, project->base, image, error);
     if (!rc && !project->is_compiled) rc = add_dependencies(b, project, work, image, error);
+    if (!rc) rc = bulk_add_layer(b, &bulk, image, error);
     if (!rc) rc = build_add_sources(b, work, image, error);
+    bulk_tree_free(&bulk);
+    free((void *)rest.files);
     (void)snprintf(image->folder, sizeof image->folder, LOCAL_APP_FOLDER);
     (void)snprintf(image->sources, sizeof image->sources, "%s", project->folder);
     (void)dsdn_remove_tree(work, NULL);

@@ -137,7 +137,8 @@ static int run_on_network(struct dsdn *client, const struct task_program *progra
                                          .input_len = strlen(program->input),
                                          .arguments = program->arguments,
                                          .argument_cnt = program->argument_cnt,
-                                         .steps = TASK_STEPS};
+                                         .steps = TASK_STEPS,
+                                         .is_public = true /* on a development network */};
     struct dsdn_result *result = NULL;
     uint8_t workload[32];
     send_text("stage", "submitting");

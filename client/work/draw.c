@@ -1,24 +1,16 @@
 #include "client/work/draw.h"
 
 #include "client/agent.h"
-#include "log/io.h"
-#include "net/clock.h"
+#include "client/work/work_records.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/work/queries.h"
 #include "statemachine/ring.h"
 
-#include <dirent.h>
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <time.h>
-#include <unistd.h>
 
-enum {
-    RECENT_MS = 7 * 86400000, /* a worker that is silent for longer is probed */
-    NAME_LEN = sizeof "draws/" + 64
-};
+#define FOLDER "draws"
+enum { RECENT_MS = 7 * 86400000 }; /* a worker that is silent for longer is probed */
 
 /* ---- the order ---- */
 
@@ -156,8 +148,8 @@ int client_draw_nodes(const struct dsdn_state *s, const struct dsdn_row_workload
         for (uint32_t k = 0; k < nodes->cnt; k++) skipped |= dsdn_work_same_owner(s, n->operator, operators[k]);
         if (skipped) continue;
         operators[nodes->cnt] = n->operator;
+        nodes->is_available[nodes->cnt] = entries[i].drawable;
         memcpy(nodes->ids[nodes->cnt++], n->id, 32);
-        nodes->available_cnt += entries[i].drawable;
     }
     free(entries);
     return rc;
@@ -211,60 +203,17 @@ int client_draw_judge(const struct dsdn_state *s, const struct dsdn_row_workload
 
 /* ---- records ---- */
 
-static int record_path(const char *home, const uint8_t workload[32], char path[AGENT_PATH_LEN], struct dsdn_error *error)
-{
-    char hex[65], name[NAME_LEN];
-    dsdn_hex_encode(workload, 32, hex);
-    snprintf(name, sizeof name, "draws/%s", hex);
-    return client_path(home, name, path, error);
-}
-
-/* A workload that is not in the state may still be on its way, so its record stays for claim_ms too. */
-static void remove_expired(const char *folder, const struct dsdn_state *s)
-{
-    const time_t before = (time_t)(clock_time() / 1000) - (time_t)(DSDN_SETTING(s, claim_ms) / 1000);
-    DIR *dir = opendir(folder);
-    if (!dir) return;
-    for (const struct dirent *e; (e = readdir(dir));) {
-        uint8_t workload[32];
-        struct stat st;
-        if (strlen(e->d_name) == 64 && dsdn_hex_decode(e->d_name, 32, workload) && dsdn_workload_find(s, workload) == DSDN_NO_ROW &&
-            fstatat(dirfd(dir), e->d_name, &st, 0) == 0 && st.st_mtime < before)
-            (void)unlinkat(dirfd(dir), e->d_name, 0);
-    }
-    closedir(dir);
-}
-
 int client_draw_record(const char *home, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms,
                        const struct draw_prober *prober, struct dsdn_error *error)
 {
-    char folder[AGENT_PATH_LEN], path[AGENT_PATH_LEN];
+    const struct work_record record = {home, FOLDER, w->workload};
     struct draw_order order;
     if (!dsdn_work_drawn(s, w)) return DSDN_OK;
-    int rc = client_path(home, "draws", folder, error);
-    if (!rc) rc = record_path(home, w->workload, path, error);
-    if (rc || access(path, F_OK) == 0) return rc; /* the sequencer may have seen the key since then */
-    if (mkdir(folder, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating %.300s", folder);
-    remove_expired(folder, s);
-    rc = dsdn_io_sync_parent(&dsdn_io_system, folder, error);
-    if (!rc) rc = client_draw_order(s, w, time_ms, prober, &order, error);
-    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, order.operators, order.cnt * sizeof *order.operators, error);
-}
-
-static int record_read(const char *home, const uint8_t workload[32], struct draw_order *order, struct dsdn_error *error)
-{
-    char path[AGENT_PATH_LEN];
-    uint8_t *bytes;
-    size_t len;
-    int rc = record_path(home, workload, path, error);
-    if (!rc && access(path, F_OK) != 0 && errno == ENOENT)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "this home has no record of the workload's draw");
-    if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, path, sizeof order->operators, &bytes, &len, error);
+    if (client_work_record_exists(record)) return DSDN_OK; /* the sequencer may have seen the key since then */
+    int rc = client_draw_order(s, w, time_ms, prober, &order, error);
     if (rc) return rc;
-    order->cnt = (uint32_t)(len / sizeof *order->operators);
-    if (len) memcpy(order->operators, bytes, len);
-    free(bytes);
-    return DSDN_OK;
+    const struct dsdn_view bytes = {(const uint8_t *)order.operators, order.cnt * sizeof *order.operators};
+    return client_work_record_write(record, s, bytes, error);
 }
 
 int client_draw_confirm(const char *home, const struct dsdn_state *s, const uint8_t workload[32], struct dsdn_error *error)
@@ -275,6 +224,8 @@ int client_draw_confirm(const char *home, const struct dsdn_state *s, const uint
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
     const struct dsdn_row_execution *x = dsdn_execution_at(s, result);
     if (w->state != DSDN_WORK_DONE || !x->agreeing) return DSDN_OK;
-    int rc = record_read(home, workload, &order, error);
+    size_t len = 0;
+    int rc = client_work_record_read((struct work_record){home, FOLDER, workload}, order.operators, sizeof order.operators, &len, error);
+    order.cnt = (uint32_t)(len / sizeof *order.operators);
     return rc ? rc : client_draw_judge(s, w, x, &order, error);
 }

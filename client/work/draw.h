@@ -36,7 +36,8 @@ int client_draw_order(const struct dsdn_state *s, const struct dsdn_row_workload
 /* The first staked worker of each of the first operators in that order. */
 struct draw_nodes {
     uint8_t ids[DRAW_NODES_MAX][32];
-    uint32_t cnt, available_cnt; /* the latter could be drawn now */
+    bool is_available[DRAW_NODES_MAX]; /* it could be drawn now */
+    uint32_t cnt;
 };
 int client_draw_nodes(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
                       struct draw_nodes *nodes, struct dsdn_error *error);

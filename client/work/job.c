@@ -78,7 +78,7 @@ static int load_program(struct job *j, struct dsdn_error *error)
     const struct dsdn_run_options *o = &j->options;
     if (o->store || o->store_bytes || o->store_wanted)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--store and --store-after are for WebAssembly; this is a Linux program");
+                         "--store and --store-after are for WebAssembly; this is a Linux program, which has no /data for a bucket either");
     if (o->steps) return client_job_refuse_unused("--steps", "WebAssembly", error);
     /* Two nodes: nobody can judge one alone. */
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_VM,
@@ -145,7 +145,7 @@ static int read_parts(struct job *j, struct dsdn_error *error)
     if ((o->input && o->input_bytes) || (o->store && o->store_bytes))
         return dsdn_fail(error, DSDN_E_USAGE, "the input and the store are each either a path or bytes");
     if (!o->program_bytes && is_folder(o->program))
-        return dsdn_fail(error, DSDN_E_IO, "%.200s is a folder, not a program; `dsdn deploy` builds and runs a project", o->program);
+        return dsdn_fail(error, DSDN_E_IO, "%.200s is a folder, not a program; `dsdn run` builds and runs a project", o->program);
     if (!o->program_bytes && is_reference(o->program)) return dsdn_fail(error, DSDN_E_FORMAT, "%.100s: " JOB_NEEDS_COMMAND, o->program);
     if (is_folder(o->input)) return dsdn_fail(error, DSDN_E_IO, "the input %.200s is a folder; --dir gives a folder to a WASI program", o->input);
     struct job_part *parts = j->parts;
@@ -238,7 +238,7 @@ void client_job_close(struct job *j)
 {
     dsdn_workload_end(&j->workload);
     dsdn_wasi_linked_free(&j->linked);
-    free(j->image);
+    client_job_free_image(j->image);
     free(j->unlinked.owned);
     for (int i = 0; i < JOB_PARTS; i++) free(j->parts[i].owned);
 }

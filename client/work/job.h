@@ -3,8 +3,10 @@
 #ifndef DSDN_CLIENT_JOB_H
 #define DSDN_CLIENT_JOB_H
 
+#include "client/work/layer_reads.h"
 #include "client/work/layers.h"
 #include "client/work/terms.h"
+#include "client/work/trial.h"
 #include "client/work/work_account.h"
 
 #include "roles/tables.h"
@@ -24,11 +26,19 @@ struct job_part {
 
 enum { JOB_NODES_MAX = 3, JOB_FAST_SECONDS = 60, JOB_SECONDS_MAX = 1800 /* of an image: its default, and its limit */ };
 
+/* What an image reads from buckets (client/catalog/input.h).  The job owns all of it. */
+struct job_inputs {
+    char *listings[DSDN_IMAGE_LAYERS_MAX]; /* the files of the layers that are listings, each in a folder of its own */
+    struct input_read *reads;
+    size_t read_cnt, read_cap;
+};
+
 struct job_image {
     struct dsdn_image_manifest manifest;      /* its strings are in the job's program */
     const char *files[DSDN_IMAGE_LAYERS_MAX]; /* of the layers that the job stores; NULL for published ones */
     bool is_private;                          /* those layers are encrypted */
     bool exact;
+    struct job_inputs inputs;
 };
 
 struct job {
@@ -47,6 +57,7 @@ struct job {
     struct dsdn_row_workload
         asks;     /* kind, steps_max, cpu, memory_mb and replicas, as the log will have them */
     bool used_up; /* it was tried, and did not end within its steps */
+    struct job_trial trial;
 };
 
 /* client_job_load reads the files, and refuses options that mean nothing to such a program.  FORMAT, MALFORMED,
@@ -59,6 +70,8 @@ void client_job_close(struct job *j);
 int client_job_link(struct job *j, struct dsdn_error *error);
 /* client_job_pack is its part that makes the last two. */
 int client_job_pack(struct job *j, struct dsdn_error *error);
+/* client_job_hash_given_input hashes the input without the seed and the time that client_job_pack has drawn for it. */
+void client_job_hash_given_input(const struct job *j, uint8_t hash[32]);
 /* client_job_initialize is the step that makes a bare module call the initializers that it exports. */
 int client_job_initialize(struct job *j, struct dsdn_error *error);
 
@@ -67,11 +80,14 @@ int client_job_refuse_unused(const char *option, const char *whom, struct dsdn_e
 
 /* ---- job_image.c ---- */
 
+#define JOB_WAY_WITHOUT_LIMIT "a script, a Python or Node.js project or a container image has no such limit"
 #define JOB_NEEDS_COMMAND "scripts and images need programs that the library does not start; use `dsdn run` or an SDK"
 
 /* client_job_load_image is the step of client_job_load for a manifest.  client_job_limit_image then fills in j->asks. */
 int client_job_load_image(struct job *j, struct dsdn_error *error);
 int client_job_limit_image(struct job *j, enum dsdn_image_preference mode, struct dsdn_error *error);
+/* Accepts NULL. */
+void client_job_free_image(struct job_image *image);
 /* client_job_write_manifest makes j->image->manifest the program again, after a change. */
 int client_job_write_manifest(struct job *j, struct dsdn_error *error);
 /* client_job_has_layers: it stores some, on these terms. */
@@ -91,6 +107,9 @@ int client_job_store_layers(struct job *j, struct dsdn *a, struct dsdn_error *er
 /* client_job_upload_options are those of one part. */
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part);
 
+/* Fails with USAGE, for a program that is not an image and is given a bucket. */
+int client_job_refuse_bucket(struct dsdn_error *error);
+
 /* client_job_is_runnable: these first bytes of a file are those of a PROGRAM. */
 bool client_job_is_runnable(struct dsdn_view head);
 
@@ -101,8 +120,12 @@ const char *client_job_trapped_in(const struct job *j, const struct dsdn_wasm_im
 
 /* client_job_try runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it
  * took: it takes as many on every machine, and by them the log chooses a node and says how long that has.  It warns
- * if a WASI program traps, since only this machine has the names of its functions. */
+ * if a WASI program traps, since only this machine has the names of its functions.  It sets j->trial. */
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
+
+/* client_job_need_second_node is for a module whose result no trial on this machine will check.  It then runs on two nodes, unless
+ * its options name a number, as those of an auction or a contract always do.  Returns whether it does. */
+bool client_job_need_second_node(struct job *j);
 
 /* client_job_count_file_calls runs a WASI program once more, after client_job_try.  NOT_FOUND: it is a bare module, or was given
  * already linked. */

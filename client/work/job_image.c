@@ -6,7 +6,9 @@
 #include "sinks/exec/qemu/machine.h"
 #include "sinks/transfer/credit.h"
 
+#include <libgen.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum {
     EXACT_SECONDS = 300,
@@ -29,6 +31,18 @@ int client_job_load_image(struct job *j, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+void client_job_free_image(struct job_image *image)
+{
+    if (!image) return;
+    for (uint32_t i = 0; i < DSDN_IMAGE_LAYERS_MAX; i++) {
+        char *path = image->inputs.listings[i];
+        if (path && unlink(path) == 0) (void)rmdir(dirname(path)); /* or else the builder removes them */
+        free(path);
+    }
+    free(image->inputs.reads);
+    free(image);
+}
+
 /* ---- limits ---- */
 
 static uint32_t first_of(uint32_t given, uint32_t preferred, uint32_t usual)
@@ -41,11 +55,6 @@ static int limit_exact(struct job *j, struct dsdn_error *error)
     const struct dsdn_run_options *o = &j->options;
     if (o->processes > 1) return client_job_refuse_unused("--processes", "--fast", error);
     j->asks.cpu = 1;
-    if (!j->image->is_private && !o->seed && !o->start_s)
-        client_notice(
-            j->client, DSDN_NOTICE_INFO, "%s",
-            TR(j,
-               "in an exact run the clock and the random bytes are fixed; --time and --seed set them, and --fast has real ones"));
     if (o->steps && o->seconds)
         return dsdn_fail(error, DSDN_E_USAGE, "--steps and --seconds both limit an exact run; give only one");
     if (o->steps) j->asks.steps_max = o->steps * DSDN_WORK_INSTRUCTION_CYCLES;
@@ -112,17 +121,16 @@ struct layer_reads client_job_layer_reads(const struct job *j)
 {
     uint32_t first = j->image && !j->image->files[0] ? 1 : 0; /* nodes fetch bases in advance */
     if (!j->image || j->image->manifest.layer_cnt <= first) return (struct layer_reads){.layer_cnt = 0};
-    return (struct layer_reads){j->image->manifest.layers + first, j->image->manifest.layer_cnt - first, j->asks.replicas};
+    return (struct layer_reads){j->image->manifest.layers + first, j->image->manifest.layer_cnt - first, j->asks.replicas,
+                                j->image->inputs.reads, j->image->inputs.read_cnt};
 }
 
 uint64_t client_job_transfer_ms(const struct job *j, const struct dsdn *a)
 {
     enum { FREE_BYTES_PER_MS = 1250 }; /* the default --free-mbit of one holder */
     const struct layer_reads reads = client_job_layer_reads(j);
-    uint64_t bytes = 0;
     if (!dsdn_read_price(follower_state(&a->follower)) || client_layer_reads_price(a, &reads)) return 0;
-    for (uint32_t i = 0; i < reads.layer_cnt; i++) bytes += reads.layers[i].size;
-    return bytes / FREE_BYTES_PER_MS;
+    return client_layer_reads_bytes(&reads) / FREE_BYTES_PER_MS;
 }
 
 int client_job_find_layers(struct job *j, struct dsdn *a, struct dsdn_error *error)
@@ -145,7 +153,11 @@ int client_job_store_layers(struct job *j, struct dsdn *a, struct dsdn_error *er
         struct dsdn_layer *layer = &j->image->manifest.layers[i];
         if (!j->image->files[i]) continue;
         int rc = client_layer_store(a, layer, j->image->files[i], &terms, error);
-        if (rc || (rc = client_work_note_use(a, layer->object, agent_now(a), error))) return rc;
+        if (!rc && j->image->inputs.listings[i])
+            rc = client_work_note_listing(a, layer->object, client_work_input_stay_ms(terms.is_private, 0), error);
+        else if (!rc)
+            rc = client_work_note_use(a, layer->object, agent_now(a), error);
+        if (rc) return rc;
     }
     return client_job_write_manifest(j, error);
 }

@@ -35,6 +35,19 @@ const char *client_job_trapped_in(const struct job *j, const struct dsdn_wasm_im
     return now->status == DSDN_WASM_TRAPPED ? dsdn_wasi_function_name(&j->linked, dsdn_wasm_function_now(j->workload.run)) : NULL;
 }
 
+static int keep_ending(struct job *j, struct dsdn_error *error)
+{
+    struct dsdn_answer answer;
+    struct dsdn_view store;
+    int rc = dsdn_workload_run(&j->workload, &answer, &store, error);
+    if (rc) return rc;
+    memcpy(j->trial.hashes.input, j->ids.input_hash, 32);
+    dsdn_answer_output_hash(&answer, j->trial.hashes.output);
+    dsdn_workload_hash(store, j->trial.hashes.store);
+    j->trial.finished = true;
+    return DSDN_OK;
+}
+
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error)
 {
     struct dsdn_wasm_image now;
@@ -45,7 +58,14 @@ int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error
     const char *function = client_job_trapped_in(j, &now);
     if (function)
         client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "warning: in a local trial, the program trapped in the function %s"), function);
-    return DSDN_OK;
+    return now.status == DSDN_WASM_RUNNING ? DSDN_OK : keep_ending(j, error);
+}
+
+bool client_job_need_second_node(struct job *j)
+{
+    if (j->options.nodes) return false;
+    j->asks.replicas = 2;
+    return true;
 }
 
 /* The adapter cannot count, because any change to it would change the hashes of all linked programs. */

@@ -1,6 +1,7 @@
 /* job_wasi.c: makes an ordinary workload of a WASI program and the files that the user named. */
 #include "client/work/job.h"
 
+#include "client/folders/address.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/initialize.h"
 
@@ -45,6 +46,28 @@ static void tell_left_out(void *self, const char *path)
     client_notice(j->client, DSDN_NOTICE_INFO, TR(j, "leaving out the Python virtual environment %s"), path);
 }
 
+int client_job_refuse_bucket(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "WebAssembly and Linux binaries cannot read a bucket, because their input has at most 16 MiB; " JOB_WAY_WITHOUT_LIMIT);
+}
+
+/* An image gets its buckets as layers (client/catalog/input.h). */
+static int mount_folders(const struct job *j, struct dsdn_wasi_call *call, const char *key_file, struct dsdn_error *error)
+{
+    const struct dsdn_run_options *o = &j->options;
+    const bool is_image = dsdn_is_image_manifest(j->parts[JOB_PROGRAM].bytes);
+    int rc = DSDN_OK;
+    for (size_t i = 0; i < o->folder_cnt && !rc; i++)
+        if (strncmp(o->folders[i], FOLDER_SCHEME, strlen(FOLDER_SCHEME)) != 0)
+            rc = dsdn_wasi_folder_mount(call, o->folders[i], key_file, error);
+        else if (!is_image)
+            rc = client_job_refuse_bucket(error);
+    if (rc != DSDN_E_TOO_LARGE || is_image || !error) return rc;
+    const struct dsdn_error why = *error;
+    return dsdn_fail(error, rc, "%.250s.  WebAssembly takes no more; " JOB_WAY_WITHOUT_LIMIT, why.message);
+}
+
 static int pack_input(struct job *j, const char *key_file, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
@@ -64,12 +87,28 @@ static int pack_input(struct job *j, const char *key_file, struct dsdn_error *er
                                   .self = j};
     uint8_t *envelope;
     size_t len;
-    int rc = DSDN_OK;
-    for (size_t i = 0; i < o->folder_cnt && !rc; i++) rc = dsdn_wasi_folder_mount(&call, o->folders[i], key_file, error);
+    char seed[DSDN_WASI_FRESH_SEED_LEN + 1];
+    int rc = dsdn_wasi_call_refresh(&call, clock_time(), seed, error);
+    if (!rc) rc = mount_folders(j, &call, key_file, error);
     if (!rc) rc = dsdn_wasi_envelope(&call, &envelope, &len, error);
     if (!rc) replace_part(&j->parts[JOB_INPUT], envelope, len);
     dsdn_wasi_files_free(&files);
     return rc;
+}
+
+void client_job_hash_given_input(const struct job *j, uint8_t hash[32])
+{
+    const struct dsdn_view input = j->parts[JOB_INPUT].bytes;
+    struct dsdn_wasi_envelope_header header = {.version = 0};
+    const size_t header_len = j->image || j->unlinked.bytes.len ? sizeof header : 0;
+    struct dsdn_sha256 all;
+    if (header_len) memcpy(&header, input.bytes, header_len);
+    if (!j->options.seed) memset(header.seed, 0, sizeof header.seed);
+    if (!j->options.start_s) header.start_ns = 0;
+    dsdn_sha256_init(&all);
+    dsdn_sha256_update(&all, &header, sizeof header);
+    if (input.len) dsdn_sha256_update(&all, input.bytes + header_len, input.len - header_len);
+    dsdn_sha256_final(&all, hash);
 }
 
 static int pack_store(struct job *j, const char *key_file, struct dsdn_error *error)

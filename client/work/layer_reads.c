@@ -1,6 +1,7 @@
 /* layer_reads.c: a reader spreads its requests over a chunk's holders, and leaves one that throttles it.  So
  * each holder gets an equal share of each chunk.  Its credit is raised to the sum of its shares, so a run
- * whose nodes had the layers already makes the next one free. */
+ * whose nodes had the layers already makes the next one free.  Runs that are under way at once have different
+ * inputs, so the credit is raised for the input of each, but never by more than this run's own shares. */
 #include "client/work/layer_reads.h"
 
 #include "client/money/downloads.h"
@@ -8,7 +9,9 @@
 #include "roles/amount.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
+#include "roles/work/queries.h"
 #include "sinks/transfer/credit.h"
+#include "statemachine/partial.h"
 #include "views/tokens.h"
 
 #include <assert.h>
@@ -24,7 +27,7 @@ enum {
 
 struct share {
     uint8_t node[32];
-    uint64_t bytes;
+    uint64_t bytes, input_bytes; /* the second are a part of the first */
 };
 
 static bool may_pay(const struct dsdn *a)
@@ -34,41 +37,61 @@ static bool may_pay(const struct dsdn *a)
     return budget != DSDN_READ_BUDGET_NONE;
 }
 
-uint64_t client_layer_reads_price(const struct dsdn *a, const struct layer_reads *reads)
+static uint64_t input_bytes(const struct layer_reads *reads)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
     uint64_t bytes = 0;
-    for (uint32_t i = 0; i < reads->layer_cnt; i++) bytes += reads->layers[i].size;
-    if (bytes <= DSDN_PAYMENT_BYTES || !may_pay(a)) return 0;
-    return PRICE_FACTOR * dsdn_mul_div_up(dsdn_read_price(s), bytes * reads->readers, GIB);
+    for (size_t i = 0; i < reads->input_cnt; i++) bytes += reads->inputs[i].bytes;
+    return bytes;
 }
 
-static int add_share(struct dsdn_buffer *shares, const uint8_t node[32], uint64_t bytes,
+uint64_t client_layer_reads_bytes(const struct layer_reads *reads)
+{
+    uint64_t bytes = input_bytes(reads);
+    for (uint32_t i = 0; i < reads->layer_cnt; i++) bytes += reads->layers[i].size;
+    return bytes;
+}
+
+uint64_t client_input_read_price(const struct dsdn *a, uint64_t bytes, uint32_t readers)
+{
+    const uint64_t price = may_pay(a) ? dsdn_read_price(follower_state(&a->follower)) : 0;
+    return PRICE_FACTOR * dsdn_mul_div_up(price, bytes * readers, GIB);
+}
+
+/* Nodes often have the layers already, but seldom the input. */
+uint64_t client_layer_reads_price(const struct dsdn *a, const struct layer_reads *reads)
+{
+    const uint64_t bytes = client_layer_reads_bytes(reads);
+    if (bytes <= DSDN_PAYMENT_BYTES && input_bytes(reads) * reads->readers < READ_PREPAID_MIN) return 0;
+    return client_input_read_price(a, bytes, reads->readers);
+}
+
+static int add_share(struct dsdn_buffer *shares, const uint8_t node[32], uint64_t bytes, bool is_input,
                      struct dsdn_error *error)
 {
-    struct share *all = (void *)shares->bytes, fresh = {.bytes = bytes};
+    struct share *all = (void *)shares->bytes, fresh = {.bytes = bytes, .input_bytes = is_input ? bytes : 0};
     for (size_t i = 0; i < shares->len / sizeof *all; i++)
         if (dsdn_equal32(all[i].node, node)) {
             all[i].bytes += bytes;
+            all[i].input_bytes += fresh.input_bytes;
             return DSDN_OK;
         }
     memcpy(fresh.node, node, 32);
     return dsdn_buffer_add(shares, (const uint8_t *)&fresh, sizeof fresh, error);
 }
 
-static int share_chunk(const struct dsdn_state *s, uint32_t chunk, uint32_t readers,
+static int share_chunk(const struct dsdn_state *s, uint32_t chunk, uint64_t bytes, bool is_input,
                        struct dsdn_buffer *shares, struct dsdn_error *error)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     uint32_t nodes[DSDN_REPLICAS_MAX], cnt = dsdn_query_replicas(s, chunk, nodes), live = 0;
-    uint64_t bytes = (uint64_t)k->size * readers;
     if (k->ec_k && k->ec_row >= k->ec_k) return DSDN_OK; /* parity is not read */
     for (uint32_t i = 0; i < cnt; i++)
         if (dsdn_replica_at(s, dsdn_query_replica(s, chunk, nodes[i]))->state == DSDN_REPLICA_LIVE)
             nodes[live++] = nodes[i];
     int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < live; i++)
-        rc = add_share(shares, dsdn_node_at(s, nodes[i])->id, (bytes + bytes / SPARE_SHARE) / live, error);
+        rc = add_share(shares, dsdn_node_at(s, nodes[i])->id, (bytes + bytes / SPARE_SHARE) / live, is_input,
+                       error);
     return rc;
 }
 
@@ -81,16 +104,51 @@ static int share_layers(const struct dsdn_state *s, const struct layer_reads *re
         uint32_t cnt = object == DSDN_NO_ROW ? 0 : dsdn_object_at(s, object)->chunk_count;
         for (uint32_t index = 0; !rc && index < cnt; index++) {
             uint32_t chunk = dsdn_query_chunk(s, object, index);
-            if (chunk != DSDN_NO_ROW) rc = share_chunk(s, chunk, reads->readers, shares, error);
+            if (chunk == DSDN_NO_ROW) continue;
+            rc = share_chunk(s, chunk, (uint64_t)dsdn_chunk_at(s, chunk)->size * reads->readers, false,
+                             shares, error);
         }
     }
     return rc;
+}
+
+/* The leaves of a stripe alternate between its data pieces. */
+static int share_input(const struct dsdn_state *s, const struct input_read *read, uint32_t readers,
+                       struct dsdn_buffer *shares, struct dsdn_error *error)
+{
+    const uint32_t object = dsdn_object_find(s, read->object);
+    if (object == DSDN_NO_ROW) return DSDN_OK;
+    const bool is_volume = read->chunk == INPUT_READ_VOLUME;
+    const uint32_t end = is_volume ? dsdn_object_at(s, object)->chunk_count : read->chunk + 1;
+    int rc = DSDN_OK;
+    for (uint32_t index = is_volume ? 0 : read->chunk; !rc && index < end; index++) {
+        const uint32_t chunk = dsdn_query_chunk(s, object, index);
+        if (chunk == DSDN_NO_ROW) continue;
+        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+        rc = share_chunk(s, chunk, read->bytes * readers / (k->ec_k ? k->ec_k : 1), true, shares, error);
+    }
+    return rc;
+}
+
+/* Our runs of images that wait or run, besides the one that is being paid for. */
+static uint64_t other_open_runs(const struct dsdn *a)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_table *workloads = dsdn_table_whole(s, dsdn_TABLE_workload);
+    uint64_t cnt = 0;
+    for (uint32_t row = 0; row < workloads->row_end; row++) {
+        const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+        cnt += dsdn_table_live(workloads, row) && w->kind == DSDN_WORK_IMAGE &&
+               w->state <= DSDN_WORK_ASSIGNED && dsdn_equal32(w->submitter, a->key.public_key);
+    }
+    return dsdn_capped_sub(cnt, 1);
 }
 
 static int prepay(struct dsdn *a, const struct dsdn_buffer *shares, uint64_t left, struct dsdn_error *error)
 {
     const struct share *all = (const void *)shares->bytes;
     const struct payer payer = client_payer(a);
+    const uint64_t others = other_open_runs(a);
     int rc = DSDN_OK;
     for (size_t i = 0; !rc && i < shares->len / sizeof *all; i++) {
         uint64_t units = dsdn_mul_div_up(dsdn_read_price(follower_state(&a->follower)), all[i].bytes, GIB);
@@ -98,7 +156,8 @@ static int prepay(struct dsdn *a, const struct dsdn_buffer *shares, uint64_t lef
                         client_fee_bound(a, dsdn_EVENT_transfer, TRANSFER_LEN, 1);
         if (all[i].bytes < READ_PREPAID_MIN || cost > left) continue;
         left -= cost;
-        rc = read_payer_prepay(a->reads, all[i].node, all[i].bytes, error);
+        rc = read_payer_prepay(a->reads, all[i].node, all[i].bytes + others * all[i].input_bytes,
+                               all[i].bytes, error);
     }
     for (uint64_t until_ms = clock_ticks() + WAIT_MS;
          !rc && read_payer_is_prepaying(a->reads) && clock_ticks() < until_ms;)
@@ -114,9 +173,14 @@ void client_layer_reads_pay(struct dsdn *a, const struct layer_reads *reads)
     char tokens[CLI_TOKENS_LEN];
     assert(!a->as_work_account); /* holders look for the credit of the submitter or buyer */
     if (!price) return;
-    agent_info(a, TR(a, "paying up to %s tokens, so that nodes can download the layers at full speed"),
+    agent_info(a,
+               reads->input_cnt
+                   ? TR(a, "paying up to %s tokens, so that nodes can download the input at full speed")
+                   : TR(a, "paying up to %s tokens, so that nodes can download the layers at full speed"),
                cli_tokens_text(price, tokens));
     int rc = share_layers(follower_state(&a->follower), reads, &shares, &why);
+    for (size_t i = 0; !rc && i < reads->input_cnt; i++)
+        rc = share_input(follower_state(&a->follower), &reads->inputs[i], reads->readers, &shares, &why);
     if (!rc) rc = agent_open_transfers(a, &why);
     if (!rc) rc = prepay(a, &shares, price, &why);
     agent_close_transfers(a);

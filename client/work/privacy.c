@@ -2,17 +2,15 @@
 
 #include "guest/format.h"
 #include "log/external_key.h"
-#include "roles/book/queries.h"
 #include "roles/work/failure.h"
 #include "sinks/exec/wasi/image.h"
 #include "sinks/exec/wasi/in_image.h"
 #include "sinks/images/sealing.h"
-#include "views/market/market.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { SHOWN_BYTES = 8, NODE_LIST_CAP = DRAW_NODES_MAX * (2 * SHOWN_BYTES + 2), AGREEING = 2, QUESTION_CAP = 512 };
+enum { SHOWN_BYTES = 8, NODE_LIST_CAP = DRAW_NODES_MAX * (2 * SHOWN_BYTES + 2) };
 
 /* It follows from the user's key, so any home with that key can read the result, even after the input is
  * deleted. */
@@ -33,107 +31,6 @@ static void list_node(char list[NODE_LIST_CAP], const uint8_t node[32])
     dsdn_hex_encode(node, SHOWN_BYTES, end == list ? end : stpcpy(end, ", "));
 }
 
-/* ---- the readers ---- */
-
-static bool accepts_any(const struct work_terms *terms)
-{
-    const struct privacy *p = terms->privacy;
-    return !terms->contract && (!p->on_cnt || (p->on_cnt == 1 && strcmp(p->on[0], CONSENT_ANY) == 0));
-}
-
-static int choose_by_contract(struct dsdn *a, const struct job *j, const struct work_terms *terms,
-                              struct dsdn_error *error)
-{
-    struct privacy *p = terms->privacy;
-    if (p->on_cnt) return dsdn_fail(error, DSDN_E_USAGE, "a contract has its own node; leave out --on");
-    int rc = client_job_await_workers(j, a, terms, error);
-    if (!rc)
-        memcpy(p->readers.ids[p->readers.cnt++],
-               dsdn_contract_running(follower_state(&a->follower), terms->contract_key)->node, 32);
-    return rc;
-}
-
-static int choose_by_name(const struct dsdn *a, const struct job *j, struct privacy *p,
-                          struct dsdn_error *error)
-{
-    const struct dsdn_state *s = follower_state(&a->follower);
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    if (j->options.nodes > 1)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--on NODE runs on one node; leave out --nodes, or use --on any");
-    for (size_t i = 0; i < p->on_cnt; i++) {
-        uint32_t row;
-        if (strcmp(p->on[i], CONSENT_ANY) == 0)
-            return dsdn_fail(error, DSDN_E_USAGE, "--on any cannot be combined with another --on");
-        int rc = market_find(s, dsdn_TABLE_node, "node", p->on[i], &row, error);
-        if (rc) return rc;
-        if (!p->readers.cnt) (void)client_privacy_choose_seller(a, j, dsdn_node_at(s, row)->id, p, &why);
-    }
-    return p->readers.cnt ? DSDN_OK : client_fail(error, &why);
-}
-
-static int probe_workers(void *agent, struct probe *probes, uint32_t cnt, struct dsdn_error *error)
-{
-    return client_probe_nodes(agent, probes, cnt, 0, error);
-}
-
-static int choose_by_draw(struct dsdn *a, const struct job *j, const struct work_terms *terms,
-                          struct dsdn_error *error)
-{
-    struct privacy *p = terms->privacy;
-    struct dsdn_row_workload w = j->asks;
-    memcpy(w.submitter, a->key.public_key, 32);
-    memcpy(w.workload, p->workload, 32);
-    int rc = client_job_await_workers(j, a, terms, error);
-    if (!rc)
-        rc = client_draw_nodes(follower_state(&a->follower), &w, agent_now(a),
-                               &(struct draw_prober){probe_workers, a}, &p->readers, error);
-    if (rc || p->readers.available_cnt >= AGREEING) return rc;
-    return dsdn_fail(
-        error, DSDN_E_INCOMPLETE,
-        "too few of the nodes that were drawn take work now; run the command again for a new draw.  Nothing was paid");
-}
-
-/* Only a draw or a contract names the nodes in advance, and a contract cannot run a model. */
-static int choose_readers(struct dsdn *a, struct job *j, const struct work_terms *terms,
-                          struct dsdn_error *error)
-{
-    bool any = accepts_any(terms);
-    if (terms->contract) return choose_by_contract(a, j, terms, error);
-    if (terms->model && (!any || j->options.nodes == 1))
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "a private run of a published model needs --on any and two nodes, because a contract pays no royalty");
-    if (terms->model && j->asks.replicas < AGREEING) j->asks.replicas = AGREEING;
-    if (any && j->asks.replicas >= AGREEING) return choose_by_draw(a, j, terms, error);
-    j->asks.replicas = 1;
-    int rc = client_market_admitted(a, error);
-    if (rc) return rc;
-    return any ? client_privacy_choose_seller(a, j, NULL, terms->privacy, error)
-               : choose_by_name(a, j, terms->privacy, error);
-}
-
-/* USAGE or INTERRUPTED without it. */
-static int get_consent(const struct dsdn *a, const struct work_terms *terms, struct dsdn_error *error)
-{
-    const struct privacy *p = terms->privacy;
-    const uint8_t *node = accepts_any(terms) ? NULL : p->readers.ids[0];
-    char hex[65], question[QUESTION_CAP];
-    if (p->accepted || client_consent_is_recorded(a, NULL) || client_consent_is_recorded(a, node)) return DSDN_OK;
-    if (!p->ask && (p->on_cnt || terms->contract)) return DSDN_OK;
-    if (!p->ask)
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "the operator of a node can read what it runs, and there is no terminal to ask for your consent; choose with --on NODE or --on any, or use --local");
-    if (node) {
-        dsdn_hex_encode(node, 32, hex);
-        (void)snprintf(question, sizeof question, TR(a, "The operator of node %s could read your program and data.  Accept that operator, also for later private runs and services?"), hex);
-    } else {
-        (void)snprintf(question, sizeof question, "%s", TR(a, "The operators of up to four nodes that you do not choose could read your program and data.  Accept that, also for later private runs?"));
-    }
-    return p->ask(question) ? client_consent_record(a, node, error) : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was sent");
-}
-
 /* ---- the files ---- */
 
 static void replace_bytes(struct job_part *part, uint8_t *bytes, size_t len)
@@ -141,12 +38,6 @@ static void replace_bytes(struct job_part *part, uint8_t *bytes, size_t len)
     free(part->owned);
     part->owned = bytes;
     part->bytes = (struct dsdn_view){bytes, len};
-}
-
-void client_privacy_seed(struct job *j)
-{
-    if (!j->options.seed && (j->image || j->unlinked.bytes.len))
-        randombytes_buf(j->parts[JOB_INPUT].owned + offsetof(struct dsdn_wasi_envelope_header, seed), 32);
 }
 
 static int make_room_for_header(struct job_part *input, struct dsdn_error *error)
@@ -180,7 +71,6 @@ static int prepare_files(const struct privacy *p, struct job *j, struct dsdn_err
     }
     j->readers = (const uint8_t *)p->readers.ids;
     j->reader_cnt = p->readers.cnt;
-    client_privacy_seed(j);
     int rc = make_room_for_header(&j->parts[JOB_INPUT], error);
     if (!rc) rc = seal_store(p, &j->parts[JOB_STORE], error);
     j->workload.input = j->parts[JOB_INPUT].bytes;
@@ -196,11 +86,9 @@ int client_privacy_plan(struct dsdn *a, struct job *j, struct work_terms *terms,
     char list[NODE_LIST_CAP] = "";
     if (!j->image)
         return dsdn_fail(error, DSDN_E_USAGE, "a published model can run privately only if it is an image");
-    randombytes_buf(p->name, sizeof p->name);
-    dsdn_work_key(a->key.public_key, p->name, p->workload);
-    int rc = derive_secret(a, p->workload, p->secret, error);
-    if (!rc) rc = choose_readers(a, j, terms, error);
-    if (!rc) rc = get_consent(a, terms, error);
+    int rc = dsdn_key_require_seed(&a->key, "derive the key of a private run", error);
+    if (!rc) rc = client_privacy_choose_readers(a, j, terms, error);
+    if (!rc) rc = derive_secret(a, p->workload, p->secret, error);
     if (rc) return rc;
     if (p->needs_contract) terms->contract = ""; /* client_privacy_contract sets its key */
     for (uint32_t i = 0; i < p->readers.cnt; i++) list_node(list, p->readers.ids[i]);

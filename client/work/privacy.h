@@ -14,20 +14,26 @@
 
 /* Set the first group of members, and zero the rest. */
 struct privacy {
-    /* IDs of nodes or their first digits, of which the first available one is used; or CONSENT_ANY.  None:
-     * the node of work_terms.contract, or else any. */
-    const char *const *on;
+    const char *const *on; /* the values of --on (privacy_consent.h); none: the default */
     size_t on_cnt;
-    bool accepted; /* the user has consented to this run already */
-    /* Puts a question, whose positive answer the home remembers.  NULL if nobody can be asked: then `on` or a
-     * contract counts as consent. */
+    /* Asks about an operator that is not chosen; the home remembers a positive answer.  NULL: nobody is asked. */
     bool (*ask)(const char *question);
+    /* If it is set, no slot is used of a node for which it returns true. */
+    bool (*avoids)(void *self, const uint8_t node[32]);
+    void *self;
 
     struct draw_nodes readers;
     uint8_t name[32], workload[32], secret[32];
     bool needs_contract;     /* with the only reader */
     uint64_t contract_price; /* base units; 0: one is reused */
 };
+
+/* The operators that the user has chosen, within a call.  USAGE, NOT_FOUND: a word of `on` names none. */
+int client_privacy_choice(const struct dsdn *a, const struct privacy *p, struct consent *c,
+                          struct dsdn_error *error);
+
+/* Writes the member "readers", once they are chosen. */
+void client_privacy_describe(struct dsdn_text *t, const struct privacy *p);
 
 /* ---- the steps of a submission (run.c), in order and within a call ---- */
 
@@ -41,11 +47,12 @@ int client_privacy_contract(struct dsdn *a, const struct job *j, struct work_ter
 
 /* ---- for client_privacy_plan ---- */
 
-/* Gives the envelope that a job has made a random seed, unless the user chose one. */
-void client_privacy_seed(struct job *j);
+/* privacy_readers.c.  Sets the name and key of the workload, its readers, and the job's count of nodes. */
+int client_privacy_choose_readers(struct dsdn *a, struct job *j, const struct work_terms *terms,
+                                  struct dsdn_error *error);
 
-/* privacy_contract.c.  Sets the reader and the price.  `node` NULL: any node. */
-int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const uint8_t *node,
+/* privacy_contract.c.  Sets the reader and the price: a slot that is rented already, or else the cheapest. */
+int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const struct consent *c,
                                  struct privacy *p, struct dsdn_error *error);
 
 /* ---- results ---- */

@@ -13,7 +13,7 @@
 #define FOLDER   "accepted-nodes"
 #define OPERATOR "op:" /* before its key, in a text */
 
-enum { NETWORK_BYTES = 8, HEX_LEN = 64, DIGITS_MIN = 8 };
+enum { NETWORK_BYTES = 8, HEX_LEN = 64, DIGITS_MIN = 8, DIGITS_SHOWN = 16 };
 
 /* ---- names ---- */
 
@@ -163,10 +163,9 @@ static int find_name(const struct dsdn *a, const char *word, struct consent_name
                      (int)s.len, s.digits);
 }
 
-int client_consent_resolve(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
-                           struct dsdn_error *error)
+static int resolve(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
+                   struct dsdn_error *error)
 {
-    assert(cnt);
     *c = (struct consent){};
     for (size_t i = 0; i < cnt; i++) {
         struct consent_name name = {};
@@ -180,14 +179,22 @@ int client_consent_resolve(const struct dsdn *a, const char *const *words, size_
     return dsdn_fail(error, DSDN_E_USAGE, "--on any cannot be combined with another --on");
 }
 
+int client_consent_choose(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
+                          struct dsdn_error *error)
+{
+    const int rc = cnt ? resolve(a, words, cnt, c, error) : DSDN_OK;
+    if (!rc) client_consent_add_answers(a, c);
+    return rc;
+}
+
 /* ---- the home's answers ---- */
 
 static int answer_path(const struct dsdn *a, const uint8_t *id, char path[AGENT_PATH_LEN],
                        struct dsdn_error *error)
 {
-    char hex[HEX_LEN + 1] = CONSENT_ANY, network[2 * NETWORK_BYTES + 1];
+    char hex[HEX_LEN + 1], network[2 * NETWORK_BYTES + 1];
     char name[sizeof FOLDER + sizeof hex + sizeof network];
-    if (id) dsdn_hex_encode(id, 32, hex);
+    dsdn_hex_encode(id, 32, hex);
     dsdn_hex_encode(a->follower.genesis.hash, NETWORK_BYTES, network);
     (void)snprintf(name, sizeof name, FOLDER "/%s.%s", hex, network);
     return client_path(a->options.home, name, path, error);
@@ -199,17 +206,25 @@ static bool has_answer(const struct dsdn *a, const uint8_t *id)
     return !answer_path(a, id, path, nullptr) && access(path, F_OK) == 0;
 }
 
-bool client_consent_is_recorded(const struct dsdn *a, const uint8_t *node)
+void client_consent_question(const struct dsdn *a, const uint8_t node[32], const char *subject,
+                             char question[CONSENT_QUESTION_CAP])
 {
-    const uint8_t *key = node ? client_consent_operator_of(a, node) : nullptr;
-    return has_answer(a, node) || (key && has_answer(a, key));
+    const uint8_t *key = client_consent_operator_of(a, node);
+    char address[ADDRESS_TEXT_LEN], digits[DIGITS_SHOWN + 1];
+    assert(key);
+    dsdn_hex_encode(node, DIGITS_SHOWN / 2, digits);
+    (void)snprintf(question, CONSENT_QUESTION_CAP,
+                   TR(a, "The network does not recommend the operator %s of node %s, who could read the "
+                         "code, the secrets and the data of %s.  Accept that operator, also for later "
+                         "services and private runs?"),
+                   address_text(key, address), digits, subject);
 }
 
-int client_consent_record(const struct dsdn *a, const uint8_t *node, struct dsdn_error *error)
+int client_consent_record(const struct dsdn *a, const uint8_t node[32], struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN];
-    const uint8_t *key = node ? client_consent_operator_of(a, node) : nullptr;
-    assert(key || !node);
+    const uint8_t *key = client_consent_operator_of(a, node);
+    assert(key);
     int rc = client_path(a->options.home, FOLDER, path, error);
     if (!rc) rc = dsdn_private_dir_make(path, error);
     if (!rc) rc = answer_path(a, key, path, error);

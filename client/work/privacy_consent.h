@@ -7,9 +7,7 @@
  *   - The network recommends its operator: the log lists that key (views/operators.h).  Only the genesis and
  *     governance write that list, and a node has an operator only by that key's signature.
  *   - The user has answered a question about it.  The home keeps each answer as an empty file,
- *     accepted-nodes/ID.NETWORK, for runs and services alike.  ID is an operator, a node, or `any`.
- *
- * The answer `any` covers only runs, which end.  It never hands a service to whoever asks the least.
+ *     accepted-nodes/ID.NETWORK, for runs and services alike.  ID is an operator or a node.
  *
  * Functions that take the client work within a call. */
 #ifndef DSDN_CLIENT_WORK_PRIVACY_CONSENT_H
@@ -22,7 +20,7 @@
 #define CONSENT_RECOMMENDED "recommended"
 #define CONSENT_ACCEPTED    "accepted"
 
-enum { CONSENT_NAMES_MAX = 31, CONSENT_TEXT_CAP = 2048 };
+enum { CONSENT_NAMES_MAX = 31, CONSENT_TEXT_CAP = 2048, CONSENT_QUESTION_CAP = 512 };
 
 /* One choice.  It allows a node if any member does, and its text fits CONSENT_TEXT_CAP. */
 struct consent {
@@ -37,10 +35,10 @@ struct consent {
 
 /* ---- making a choice ---- */
 
-/* Reads the values of --on: the words above, and nodes and operators by their keys or first digits.  USAGE,
- * NOT_FOUND. */
-int client_consent_resolve(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
-                           struct dsdn_error *error);
+/* Replaces *c with the values of --on, if there are any: the words above, and nodes and operators by their
+ * keys or first digits.  Then it adds the home's answers.  USAGE, NOT_FOUND. */
+int client_consent_choose(const struct dsdn *a, const char *const *words, size_t cnt, struct consent *c,
+                          struct dsdn_error *error);
 /* With `accepted`, adds the home's answers to the names, as far as there is room. */
 void client_consent_add_answers(const struct dsdn *a, struct consent *c);
 /* False: there is no room.  A name is never added twice. */
@@ -58,11 +56,12 @@ const uint8_t *client_consent_operator_of(const struct dsdn *a, const uint8_t no
 bool client_consent_has_name(const struct consent *c, const uint8_t id[32], bool is_operator);
 bool client_consent_allows(const struct dsdn *a, const struct consent *c, const uint8_t node[32]);
 
-/* ---- the home's answers; `node` NULL stands for `any` ---- */
+/* ---- the home's answers, about a node that the log knows ---- */
 
-/* For this node, or for its operator. */
-bool client_consent_is_recorded(const struct dsdn *a, const uint8_t *node);
-/* Records the operator of a node that the log knows. */
-int client_consent_record(const struct dsdn *a, const uint8_t *node, struct dsdn_error *error);
+/* Whether its operator may read `subject`, which is a service's name or says "this run". */
+void client_consent_question(const struct dsdn *a, const uint8_t node[32], const char *subject,
+                             char question[CONSENT_QUESTION_CAP]);
+/* Records a positive answer for its operator. */
+int client_consent_record(const struct dsdn *a, const uint8_t node[32], struct dsdn_error *error);
 
 #endif

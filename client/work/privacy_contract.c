@@ -24,16 +24,19 @@ enum {
 struct slot_search {
     const struct dsdn *client;
     const struct dsdn_row_workload *asks;
-    const uint8_t *node; /* NULL: any */
+    const struct consent *consent; /* NULL: only `node` */
+    const uint8_t *node;           /* NULL: any that `consent` allows */
     uint64_t needed_ms, hour_ms;
+    const struct privacy *privacy; /* whose `avoids` applies; NULL: the node is chosen already */
 };
 
-static struct slot_search search_for(const struct dsdn *a, const struct job *j, const uint8_t *node)
+static struct slot_search search_for(const struct dsdn *a, const struct job *j, const struct consent *c,
+                                     const uint8_t *node)
 {
     uint64_t hour_ms = (uint64_t)DSDN_SETTING(follower_state(&a->follower), contract_hour_ms);
     uint64_t run_ms = j->asks.steps_max / 1000000 * (j->image->exact ? EXACT_FACTOR : 1);
     uint64_t setup_ms = hour_ms / SETUP_SHARE + DSDN_WORK_TRIES * client_job_transfer_ms(j, a);
-    return (struct slot_search){a, &j->asks, node, run_ms + setup_ms, hour_ms};
+    return (struct slot_search){a, &j->asks, c, node, run_ms + setup_ms, hour_ms, NULL};
 }
 
 /* NULL if the node would run it. */
@@ -54,7 +57,10 @@ static const char *obstacle(const struct slot_search *search, const uint8_t node
 
 static bool suits(const struct slot_search *search, const uint8_t node[32])
 {
-    return (!search->node || dsdn_equal32(node, search->node)) && !obstacle(search, node);
+    const struct privacy *p = search->privacy;
+    const bool is_chosen = search->node ? dsdn_equal32(node, search->node) : client_consent_allows(search->client, search->consent, node);
+    if (!is_chosen || obstacle(search, node)) return false;
+    return !p || !p->avoids || !p->avoids(p->self, node);
 }
 
 static const struct dsdn_row_contract *find_contract(const struct slot_search *search)
@@ -105,7 +111,8 @@ static int fail_without_slot(const struct slot_search *search, struct dsdn_error
 {
     char hex[65];
     if (!search->node)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node sells a slot for this run; --nodes 2 needs none");
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node%s sells a slot for this run; --nodes 2 needs none",
+                         search->consent->any ? "" : " of a recommended or chosen operator");
     const char *why = obstacle(search, search->node);
     dsdn_hex_encode(search->node, 32, hex);
     return dsdn_fail(
@@ -131,10 +138,12 @@ static int check_price(const struct dsdn *a, const struct job *j, uint64_t price
                      tokens, j->options.max_fee ? "--fee" : "ten times the tariff", tokens);
 }
 
-int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const uint8_t *node,
+int client_privacy_choose_seller(const struct dsdn *a, const struct job *j, const struct consent *c,
                                  struct privacy *p, struct dsdn_error *error)
 {
-    const struct slot_search search = search_for(a, j, node);
+    const bool is_one_node = c->cnt == 1 && !c->names[0].is_operator && !c->any && !c->recommended;
+    struct slot_search search = search_for(a, j, c, is_one_node ? c->names[0].id : NULL);
+    search.privacy = p;
     const struct dsdn_row_contract *k = find_contract(&search);
     const struct dsdn_row_quote *offer = k ? NULL : find_offer(&search);
     if (!k && !offer) return fail_without_slot(&search, error);
@@ -175,7 +184,7 @@ int client_privacy_contract(struct dsdn *a, const struct job *j, struct work_ter
                             struct dsdn_error *error)
 {
     if (!terms->privacy->needs_contract) return DSDN_OK;
-    const struct slot_search search = search_for(a, j, terms->privacy->readers.ids[0]);
+    const struct slot_search search = search_for(a, j, NULL, terms->privacy->readers.ids[0]);
     int rc = find_contract(&search) ? DSDN_OK : buy(a, j, &search, error);
     const struct dsdn_row_contract *k = find_contract(&search);
     if (rc || !k) return rc ? rc : fail_without_slot(&search, error);

@@ -12,7 +12,7 @@
 static const char *advice_for(struct dsdn_view log)
 {
     enum { TAIL = 300 };
-    static const char no_files[] = "; a run sees none of your files unless you pass them: `--dir DIR::/app` puts those of DIR beside a script";
+    static const char no_files[] = "; a run sees none of your files unless you pass them: `dsdn run FOLDER` runs a project with its files, and `--dir DIR::/app` puts those of DIR beside a script";
     static const char *const advice[][2] = {
         {"\nModuleNotFoundError", "; list the package in requirements.txt beside the script, or pass --requirements"},
         {"MemoryError", "; raise --memory"},

@@ -1,7 +1,9 @@
 /* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
+#include "client/work/audience.h"
 #include "client/work/run_secrets.h"
 #include "client/work/job.h"
 #include "client/work/layer_reads.h"
+#include "client/work/work_records.h"
 
 #include "client/files/upload.h"
 #include "client/work/privacy.h"
@@ -14,6 +16,7 @@
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -24,6 +27,7 @@ struct running {
     uint8_t objects[JOB_PARTS][32]; /* zeros: none */
     uint8_t owner[32];              /* of the objects */
     uint64_t fee;
+    uint64_t asked_steps; /* before a trial */
     struct job_bill bill;
     struct work_terms terms;
     struct dsdn_buffer model; /* its program */
@@ -78,6 +82,7 @@ static int confirm(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_
     if (!rc && exceeds_ceiling(r, fee))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the run and its files may cost %s tokens, and max_cost is %s; nothing was paid for the run",
                          cli_tokens_text(cost_of(r, fee), cost), cli_tokens_text(r->terms.ceiling, ceiling));
+    if (!rc && r->terms.series) rc = r->terms.series->approve(r->terms.series->self, &r->job, &r->bill, fee, error);
     return rc ? rc : client_job_confirm(a, fee, &r->bill, error);
 }
 
@@ -107,8 +112,6 @@ static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *err
     if (!rc) rc = fit_ceiling(r, a, error);
     if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
-    if (!rc && !r->terms.privacy && !(r->job.image && r->job.image->is_private))
-        agent_info(a, TR(a, "this run is public: anybody can read its files, arguments and output; %s to upload"), TR_COUNTED(a, r->bill.bytes, "byte", "bytes"));
     return rc ? rc : confirm(r, a, r->fee, error);
 }
 
@@ -174,24 +177,34 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 }
 
 /* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
- * workload.  The name selects the nodes of a redundant workload, so the secret key goes into it: nobody else can predict it. */
-static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[32])
+ * workload.  Its seed and time differ, and with them what its trial finds, so the name has only what the user gave.
+ * It has the home's mark for a drawn seed, because two machines with one key must not share their random bytes.
+ * The name selects the nodes of a redundant workload, so the secret key goes into it: nobody else can predict it. */
+static int name_of(const struct running *r, const struct dsdn *a, uint8_t name[32], struct dsdn_error *error)
 {
     const struct dsdn_row_workload *asks = &r->job.asks;
-    const uint64_t numbers[] = {agent_next(a, a->key.public_key), asks->steps_max, asks->cpu, asks->memory_mb, asks->replicas, r->fee};
+    const uint64_t numbers[] = {agent_next(a, a->key.public_key), r->asked_steps, asks->cpu, asks->memory_mb, asks->replicas,
+                                r->job.options.max_fee, r->terms.ceiling};
+    const bool has_drawn_seed = (r->job.image || r->job.unlinked.bytes.len) && !r->job.options.seed;
+    uint8_t parts[JOB_PARTS][32], mark[32] = {0};
+    const int rc = has_drawn_seed ? client_work_home_mark(a->options.home, mark, error) : DSDN_OK;
+    memcpy(parts, r->objects, sizeof parts);
+    client_job_hash_given_input(&r->job, parts[JOB_INPUT]);
     struct dsdn_sha256 all;
     dsdn_sha256_init(&all);
     dsdn_sha256_update(&all, "dsdn/workload-name", 18);
     dsdn_sha256_update(&all, a->key.secret, 32);
     dsdn_sha256_update(&all, a->key.public_key, 32);
     dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
-    dsdn_sha256_update(&all, r->objects, sizeof r->objects);
+    dsdn_sha256_update(&all, parts, sizeof parts);
+    dsdn_sha256_update(&all, mark, sizeof mark);
     dsdn_sha256_update(&all, numbers, sizeof numbers);
     if (r->job.image) dsdn_sha256_update(&all, r->job.ids.program, 32);
     if (r->terms.auction) dsdn_sha256_update(&all, "auction", 7);
     if (r->terms.contract) dsdn_sha256_update(&all, r->terms.contract_key, 32);
     if (r->terms.model) dsdn_sha256_update(&all, r->terms.model_key, 32);
     dsdn_sha256_final(&all, name);
+    return rc;
 }
 
 static int probe_workers(void *agent, struct probe *probes, uint32_t cnt, struct dsdn_error *error)
@@ -205,10 +218,14 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     const struct dsdn_state *s = follower_state(&a->follower);
     uint8_t name[32], rows[3][32] = {{0}};
     uint64_t now = agent_now(a);
+    int rc = DSDN_OK;
     if (r->terms.privacy)
         memcpy(name, r->terms.privacy->name, 32);
+    else if (r->terms.series)
+        memcpy(name, r->terms.series->name, 32);
     else
-        name_of(r, a, name);
+        rc = name_of(r, a, name, error);
+    if (rc) return rc;
     for (int i = 0; i < 3; i++)
         if (!dsdn_zero32(r->objects[i])) {
             uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
@@ -234,7 +251,8 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     struct dsdn_row_workload w = r->job.asks;
     memcpy(w.submitter, a->key.public_key, 32);
     dsdn_work_key(w.submitter, name, w.workload);
-    int rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
+    rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
+    if (!rc) rc = client_trial_record(a->options.home, s, w.workload, &r->job.trial, error);
     if (rc) return rc;
     memcpy(key, w.workload, 32);
     rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);
@@ -318,19 +336,28 @@ static int prepare_image(struct running *r, struct dsdn_error *error)
     return rc;
 }
 
+static void add_second_node(struct running *r, const struct dsdn *a)
+{
+    if (client_job_need_second_node(&r->job))
+        agent_info(a, "%s", TR(a, "no trial on this machine has given its result, so two nodes run it and must agree"));
+}
+
 static int run(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
 {
     struct dsdn_run_options o;
     memset(workload, 0, 32);
     int rc = client_copy_in(&o, sizeof o, options, error);
     o.struct_size = sizeof o;
+    if (!rc) rc = client_audience_check(&o, &r->terms, error);
     if (!rc) rc = take_terms(r, client, &o, error);
     if (!rc) rc = client_job_load(&r->job, &client->options, &o, false, error);
     if (!rc && !r->job.image && r->terms.image_option)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect: it applies only to scripts and images", r->terms.image_option);
     if (!rc && r->job.image) rc = prepare_image(r, error);
     r->fee = r->job.options.max_fee;
+    r->asked_steps = r->job.asks.steps_max;
     if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
+    if (!rc && r->job.asks.kind == DSDN_WORK_WASM && !r->job.trial.finished) add_second_node(r, client);
     if (r->terms.model) r->job.parts[JOB_PROGRAM].bytes.len = 0; /* its publisher stores it */
     if (!rc) rc = check(r, client, error);
     if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
@@ -356,12 +383,17 @@ int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *option
     struct dsdn_run_options copy;
     memset(workload, 0, 32);
     int rc = client_copy_in(&copy, sizeof copy, options, error);
+    if (!rc) rc = client_audience_check(&copy, &(struct work_terms){.privacy = NULL}, error);
     if (rc) return rc;
+    uint8_t *input;
     struct outgoing o = {.audience = OUTGOING_PUBLIC,
                          .is_run = true,
                          .is_of_library = true,
                          .force = copy.allow_secrets,
                          .around = surroundings_for(&client->options)};
-    rc = outgoing_end(&o, client_check_run_files(&o, &copy, true, error), error);
-    return rc ? rc : client_run_workload(client, &copy, true, workload, error);
+    rc = client_take_piped_input(&client->options, &copy, &input, error);
+    rc = outgoing_end(&o, rc ? rc : client_check_run_files(&o, &copy, true, error), error);
+    if (!rc) rc = client_run_workload(client, &copy, true, workload, error);
+    free(input);
+    return rc;
 }

@@ -1,6 +1,8 @@
 #include "client/work/run_secrets.h"
 
+#include "client/folders/address.h"
 #include "client/local.h"
+#include "roles/wasm/machine.h"
 #include "sinks/patterns/private_files.h"
 
 #include <errno.h>
@@ -9,8 +11,19 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* What is missing or is no regular file is left to the run: it reports the first, and a pipe can be read
- * only once.  `dsdn run` therefore gives the bytes of a pipe. */
+int client_take_piped_input(const struct dsdn_options *client, struct dsdn_run_options *options,
+                            uint8_t **bytes, struct dsdn_error *error)
+{
+    const char *path = client_input_path(options->input);
+    *bytes = NULL;
+    if (!path || options->input_bytes || !client_is_stream(path)) return DSDN_OK;
+    const int rc = client_read_input(client, path, DSDN_WASM_INPUT_MAX, bytes, &options->input_len, error);
+    options->input = NULL;
+    options->input_bytes = *bytes;
+    return rc;
+}
+
+/* What is missing or is no regular file is left to the run, which reports it. */
 static int check_path(struct outgoing *o, const char *path, const char *name, struct dsdn_error *error)
 {
     char real[PATH_MAX];
@@ -124,6 +137,8 @@ int client_check_run_files(struct outgoing *o, const struct dsdn_run_options *op
     struct word_list folders = {0};
     for (size_t i = 0; options->folders && i < options->folder_cnt; i++) {
         const char *option = options->folders[i], *end = strstr(option, "::");
+        if (!strncmp(option, FOLDER_SCHEME, strlen(FOLDER_SCHEME)))
+            continue; /* none of it leaves this machine */
         add_folder(&folders, option, end ? (size_t)(end - option) : strlen(option));
     }
     if (options->data) add_folder(&folders, options->data, strlen(options->data));

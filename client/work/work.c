@@ -4,8 +4,10 @@
 #include "client/files/probe.h"
 #include "client/files/raw.h"
 #include "client/work/differing.h"
+#include "client/work/endings.h"
 #include "client/work/privacy.h"
 #include "client/work/product.h"
+#include "client/work/trial.h"
 #include "roles/dsdn.h"
 #include "roles/matrix/queries.h"
 #include "roles/wasm/machine.h"
@@ -111,10 +113,21 @@ static int download_best(struct dsdn *a, const uint8_t workload[32], bool store,
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = download_released(a, workload, store, r, &why);
     if (!rc && r->is_image && r->answer.status == DSDN_ANSWER_PRIVATE) rc = client_privacy_open(a, workload, r, &why);
+    if (!rc) client_ending_note(a, workload, &r->answer);
     if (rc == DSDN_E_INTERRUPTED || !differs(a, workload)) return rc ? client_fail(error, &why) : DSDN_OK;
     if (rc) client_result_clear(r);
     rc = client_differing_settle(a, workload, r, error);
     return rc || r->bytes ? rc : client_fail(error, &why);
+}
+
+int client_result_look(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *error)
+{
+    struct work_result r = {.bytes = NULL};
+    int rc = download_released(a, workload, false, &r, error);
+    if (!rc && r.is_image && r.answer.status == DSDN_ANSWER_PRIVATE) rc = client_privacy_decrypt(a, workload, &r, error);
+    if (!rc) client_ending_note(a, workload, &r.answer);
+    client_result_clear(&r);
+    return rc;
 }
 
 /* A result that is not confirmed is still returned, since it was paid for.  Its failure then says so. */
@@ -144,6 +157,7 @@ static int await(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = client_workloads_wait(a, workload, &why);
+    if (!rc) rc = client_trial_compare(a->options.home, follower_state(&a->follower), workload, &why);
     if (!rc) return confirm(a, workload, doubt, error);
     if (rc != DSDN_E_INCOMPLETE || !differs(a, workload)) return client_fail(error, &why);
     *doubt = why;

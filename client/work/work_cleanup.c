@@ -95,7 +95,7 @@ static bool keeps_unclaimed(struct cleanup *c, const struct dsdn_state *s, const
     /* After claim_ms the log has forgotten the workload. */
     if (!used_ms && !o->enc && now_ms < o->declared_ms + c->stay_ms) return true;
     if (!used_ms) return c->layers_needed || now_ms < o->declared_ms + MIN(UNCLAIMED_MS, dsdn_whole(DSDN_SETTING(s, claim_ms)));
-    uint64_t until_ms = c->with_layers ? 0 : MAX(used_ms, o->declared_ms) + WORK_LAYER_DAYS * DSDN_DAY_MS;
+    uint64_t until_ms = c->with_layers ? 0 : MAX(used_ms, o->declared_ms) + client_work_stay_ms(c->client, o->object);
     c->layers_until_ms = MAX(c->layers_until_ms, until_ms);
     return c->layers_needed || now_ms < until_ms;
 }

@@ -3,6 +3,7 @@
 #include "client/describe.h"
 #include "client/files/files.h"
 #include "client/work/draw.h"
+#include "client/work/endings.h"
 #include "client/work/job.h"
 #include "client/work/work_account.h"
 
@@ -114,12 +115,21 @@ int client_workloads_report(const struct dsdn *a, const struct report *r, const 
 {
     struct file_names n = {.workload = dsdn_workload_at(r->state, dsdn_workload_find(r->state, workload))};
     int rc = find_names(a, &n, error);
-    report_workload(r, n.workload, n.of[0], n.of[1]);
+    const struct work_ending ending = client_ending_of(a, workload);
+    if (ending.kind == REPORT_UNSEEN)
+        report_workload(r, n.workload, n.of[0], n.of[1]);
+    else
+        report_workload_seen(r, n.workload, ending.kind, n.of[0], n.of[1]);
+    if (ending.kind == REPORT_FAILED) report_line(r, "  %s", ending.words);
+    if (ending.kind == REPORT_UNSEEN && n.workload->state == DSDN_WORK_DONE)
+        report_line(r, "  %s", TR(r, "whether the program succeeded is unknown until `dsdn result` has fetched its result"));
     (void)client_describe_workload(r->json, a, workload);
     client_describe_name(r->json, "program", *n.of[0] ? n.of[0] : NULL);
     client_describe_name(r->json, "input", *n.of[1] ? n.of[1] : NULL);
     if (client_draw_confirm(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
         report_line(r, "  %s", TR(r, "not confirmed: the nodes that agreed were not among the first of the draw"));
+    if (client_trial_compare(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
+        report_line(r, "  %s", TR(r, "false: the trial on this machine had another result"));
     return rc;
 }
 

@@ -23,9 +23,12 @@ DSDN_NODE_COMPUTE=0 DSDN_NODE_WATCH=1 network again 4
 
 clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$root/docs/examples/guest/words.c"
 echo "one two three" >text
-workload=$(dsdn run words.wasm --input text --no-wait)
+workload=$(dsdn run --public words.wasm --input text --no-wait)
+{ dsdn result "$workload" --quiet 2>&1 || true; } | expect "is false: the trial on this machine had another output"
+
+# Only the home that tried the program knows that.  Anybody else gets the lie, until it is refuted.
 echo "The node says:"
-dsdn result "$workload" --quiet | expect "2 words"
+dsdn result "$workload" --quiet --home "$scratch/network/operator" | expect "2 words"
 
 # A challenger must post a bond.  As soon as the watcher has the tokens, it disputes the result.
 dsdn pay "$(dsdn key "$scratch/network/node-4/key")" 200 --yes

@@ -13,7 +13,7 @@ needs "Rust with its WASI target (rustup target add wasm32-wasip1)" compile
 mkdir state
 tick() { # what the timer does
     echo "$1" >reading
-    dsdn run average.wasm --input reading --data state
+    dsdn run average.wasm --public --input reading --data state
 }
 tick 10
 tick 20 | expect "readings: 2, average: 15"

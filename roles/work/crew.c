@@ -49,9 +49,10 @@ void dsdn_crew_forget_results(struct dsdn_row_workload *w)
 {
     uint8_t *const columns[] = {w->second, w->second_result, w->second_operator, w->third, w->third_result, w->third_operator};
     for (uint32_t i = 0; i < sizeof columns / sizeof *columns; i++) memset(columns[i], 0, 32);
+    w->second_cpu_ns = w->third_cpu_ns = 0;
 }
 
-dsdn_outcome dsdn_crew_post(struct dsdn_context *c, uint32_t row, const uint8_t result[32])
+dsdn_outcome dsdn_crew_post(struct dsdn_context *c, uint32_t row, const struct dsdn_ev_redundant_result_posted *e)
 {
     struct dsdn_state *s = c->state;
     uint32_t node = dsdn_node_find(s, c->author);
@@ -63,8 +64,9 @@ dsdn_outcome dsdn_crew_post(struct dsdn_context *c, uint32_t row, const uint8_t 
     const uint8_t *operator = dsdn_node_at(s, node)->operator;
     bool first = dsdn_zero32(w->second);
     memcpy(first ? w->second : w->third, c->author, 32);
-    memcpy(first ? w->second_result : w->third_result, result, 32);
+    memcpy(first ? w->second_result : w->third_result, e->result, 32);
     memcpy(first ? w->second_operator : w->third_operator, operator, 32);
+    *(first ? &w->second_cpu_ns : &w->third_cpu_ns) = e->cpu_ns;
     release_author(c, w);
     /* The stake must not leave between the seal and the commitment. */
     if (w->kind == DSDN_WORK_WASM)

@@ -24,14 +24,24 @@ bool dsdn_work_only_refused(const struct dsdn_state *s, const struct dsdn_row_wo
            dsdn_execution_find(s, w->workload) == DSDN_NO_ROW;
 }
 
+/* The middle one of three times, or the lower of two.  Before protocol 8.0.0 only the assigned node can state
+ * one. */
+static uint64_t time_of_majority(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x)
+{
+    const bool ascending = w->second_cpu_ns < w->third_cpu_ns;
+    const uint64_t low = ascending ? w->second_cpu_ns : w->third_cpu_ns;
+    const uint64_t high = ascending ? w->third_cpu_ns : w->second_cpu_ns;
+    if (high && x->instructions > high) return high;
+    return x->instructions < low ? low : x->instructions;
+}
+
 static uint64_t worth_of_use(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     const struct dsdn_row_execution *x = dsdn_work_differing(s, w);
     if (!x) return 0;
-    const struct dsdn_row_workload used = {.kind = w->kind,
-                                           .cpu = 1,
-                                           .steps_max = x->instructions ? x->instructions : 1,
-                                           .replicas = w->replicas};
+    const uint64_t cpu_ns = time_of_majority(w, x);
+    const struct dsdn_row_workload used = {
+        .kind = w->kind, .cpu = 1, .steps_max = cpu_ns ? cpu_ns : 1, .replicas = w->replicas};
     return dsdn_work_worth(s, &used);
 }
 

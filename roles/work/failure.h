@@ -6,7 +6,11 @@
  *
  *   - A refusal is no attempt.  The node has run nothing, and its reason is not the submitter's fault.
  *   - The first disagreement ends a fast run, which then costs what it used.  Its result is stored, so that
- *     the submitter can compare it with the sealed ones. */
+ *     the submitter can compare it with the sealed ones.
+ *
+ * From 8.0.0 on, each seal comes with the node's CPU time, and the run has used the most that more than half
+ * of the stated times reach.  So no single node can raise the cost.  The times decide, and not the results,
+ * because two seals do not show whether they are of the same result. */
 #ifndef DSDN_ROLES_WORK_FAILURE_H
 #define DSDN_ROLES_WORK_FAILURE_H
 

@@ -93,7 +93,7 @@ dsdn_outcome dsdn_reduce_redundant_result_posted(struct dsdn_context *c,
                    ? DSDN_RESULT(NO_EFFECT)
                    : DSDN_RESULT(CONFLICT);
     if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET_BY(s, WORKLOAD_STATE, known->state);
-    if (dsdn_v3(c)) return dsdn_crew_post(c, row, e->result);
+    if (dsdn_v3(c)) return dsdn_crew_post(c, row, e);
     /* To find them may take a walk past a thousand nodes, and nobody pays for what is refused. */
     uint32_t author = dsdn_node_find(s, c->author);
     if (author == DSDN_NO_ROW || !dsdn_work_could_further(s, row, author, c->time_ms))

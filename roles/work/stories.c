@@ -85,7 +85,8 @@ static bool seal_results(struct generator *g, const struct dsdn_row_workload *w,
         if (dsdn_work_drawn(world(g), w) && w->replicas == 3 && i == 1 && below(g, 4) == 0)
             return put(g, a, dsdn_EVENT_workload_failed, &(struct dsdn_ev_workload_failed){w->workload, 1});
         dsdn_work_seal(a->key.public_key, w->workload, &found, result);
-        struct dsdn_ev_redundant_result_posted posted = {w->workload, result};
+        struct dsdn_ev_redundant_result_posted posted = {w->workload, result,
+                                                         dsdn_work_counted(w) ? 0 : e->instructions};
         if (!put(g, a, dsdn_EVENT_redundant_result_posted, &posted)) return false;
     }
     return true;

@@ -34,7 +34,7 @@ uint8_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn_
 
 /* The attempts at a workload for which dsdn_work_drawn is true (crew.c).  _begin needs room for 1 deadline. */
 void dsdn_crew_begin(struct dsdn_context *c, struct dsdn_row_workload *w, const uint32_t workers[3], uint32_t cnt);
-dsdn_outcome dsdn_crew_post(struct dsdn_context *c, uint32_t row, const uint8_t result[32]);
+dsdn_outcome dsdn_crew_post(struct dsdn_context *c, uint32_t row, const struct dsdn_ev_redundant_result_posted *e);
 bool dsdn_crew_survives(struct dsdn_context *c, uint32_t row); /* the author leaves it; can the attempt go on? */
 void dsdn_crew_disagree(struct dsdn_context *c, uint32_t row);
 void dsdn_crew_end(struct dsdn_context *c, struct dsdn_row_workload *w);

@@ -3,7 +3,7 @@ add_compile_options(${DSDN_UPPER_LAYER})
 # libdsdn-sdk.so.1 (dsdn_sdk.h).  Unit tests link the objects.
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_sdk_objects OBJECT ${sources})
-target_link_libraries(dsdn_sdk_objects PUBLIC dsdn_deploy dsdn_dev dsdn_folders dsdn_client PkgConfig::JANSSON OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
+target_link_libraries(dsdn_sdk_objects PUBLIC dsdn_deploy dsdn_dev dsdn_folders dsdn_client PkgConfig::JANSSON PkgConfig::SODIUM OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
 set_source_files_properties(isal.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
 
 # It is never unloaded, because its threads and those of its dependencies may outlive a dlclose.

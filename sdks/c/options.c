@@ -84,11 +84,12 @@ static const struct option {
     {"at", TEXT, AT(at), RESTORE, RESTORE, 0, 0},
 
     {"program", TEXT, AT(program), RUN, RUN, 0, 0},
+    {"audience", TEXT, AT(audience), RUN, 0, 0, 0},
     {"input_path", TEXT, AT(input_path), RUN, 0, 0, 0},
     {"args", STRINGS, AT(args), RUN, 0, 0, 0},
     {"env", VARIABLES, AT(env), RUN, 0, 0, 0},
     {"dirs", STRINGS, AT(dirs), RUN, 0, 0, 0},
-    {"on", STRINGS, AT(on), DEPLOY, 0, 0, 0},
+    {"on", STRINGS, AT(on), RUN | DEPLOY, 0, 0, 0},
     {"seed", TEXT, AT(seed), RUN, 0, 0, 0},
     {"time", NUMBER, AT(time), RUN, 0, 1, INT64_MAX},
     {"priority", TEXT, AT(priority), RUN, 0, 0, 0},

@@ -32,6 +32,7 @@ struct dsdn_sdk {
     uint64_t rent_warning_ms; /* when the rent is checked next */
     struct dsdn_error row_lost; /* during the current call, whose result is then void */
     char *gateway; /* NULL: the default */
+    struct sdk_local_run *local_runs; /* local_runs.c */
 };
 
 struct sdk_progress {
@@ -98,6 +99,18 @@ void sdk_stage(struct dsdn_sdk_call *call, const char *stage, unsigned from, uns
 void sdk_callbacks(struct dsdn_sdk *sdk, struct dsdn_options *options);
 /* sdk_give names bytes for dsdn_sdk_bytes.  `memory` is freed with the call, and may be NULL. */
 void sdk_give(struct dsdn_sdk_call *call, const char *name, const void *bytes, size_t len, void *memory);
+
+/* ---- local_runs.c ---- */
+
+/* sdk_local_keep takes the result of the call's run, also after a failure, and describes that run. */
+int sdk_local_keep(struct dsdn_sdk_call *call, struct dsdn_result *result, struct dsdn_error *error);
+/* sdk_local_find returns the run that the option `workload` names in full, or NULL. */
+struct sdk_local_run *sdk_local_find(const struct dsdn_sdk_call *call);
+void sdk_local_describe(struct dsdn_text *t, const struct sdk_local_run *run);
+/* sdk_local_fetch gives the call a copy of the output and the log.  *result is valid until the next run. */
+int sdk_local_fetch(struct dsdn_sdk_call *call, struct sdk_local_run *run, const struct dsdn_result **result, uint8_t id[32],
+                    struct dsdn_error *error);
+void sdk_local_forget_all(struct dsdn_sdk *sdk);
 
 /* ---- isal.c ---- */
 

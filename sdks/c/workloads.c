@@ -1,16 +1,35 @@
 /* workloads.c: `run`, `wait`, `cancel`, `deploy` and `status`. */
 #include "sdks/c/private.h"
 
-#include "client/catalog/run.h"
 #include "client/deploy/deploy.h"
-#include "client/deploy/outgoing.h"
 #include "client/deploy/priority.h"
+#include "client/deploy/program.h"
+#include "client/work/endings.h"
 #include "client/work/privacy.h"
 #include "client/work/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 
 #include <stdlib.h>
+
+/* ---- run ---- */
+
+enum audience { AUDIENCE_PUBLIC, AUDIENCE_PRIVATE, AUDIENCE_LOCAL, AUDIENCE_CNT };
+
+static int read_audience(const struct sdk_options *o, enum audience *audience, struct dsdn_error *error)
+{
+    static const char *const names[AUDIENCE_CNT] = {"public", "private", "local"};
+    static const char *const for_nodes[] = {"priority", "nodes", "copies", "days", "max_fee", "allow_secrets"};
+    for (*audience = 0; *audience < AUDIENCE_CNT && !(o->audience && strcmp(o->audience, names[*audience]) == 0);) ++*audience;
+    if (*audience == AUDIENCE_CNT)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the option \"audience\" must say who may read the run: public (anybody, for good), private (the operators of "
+                         "its nodes) or local (it stays on this machine)");
+    if (o->on.cnt && *audience != AUDIENCE_PRIVATE) return dsdn_fail(error, DSDN_E_USAGE, "the option \"on\" is for private runs");
+    for (size_t i = 0; *audience == AUDIENCE_LOCAL && i < sizeof for_nodes / sizeof *for_nodes; i++)
+        if (sdk_options_has(o, for_nodes[i])) return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for runs on nodes", for_nodes[i]);
+    return DSDN_OK;
+}
 
 static int apply_priority(struct dsdn *client, const char *name, struct intent_spec *spec, struct dsdn_error *error)
 {
@@ -19,37 +38,61 @@ static int apply_priority(struct dsdn *client, const char *name, struct intent_s
     if (priority == INTENT_NORMAL) return DSDN_OK;
     *spec = intent_compile((struct intent){INTENT_BATCH, priority, INTENT_PUBLIC});
     int rc = deploy_schedule(client, spec, error);
-    if (priority == INTENT_LOW) spec->nodes = 0; /* a Linux program still needs two */
+    if (spec->nodes < 2) spec->nodes = 0; /* a program that no trial checks still needs two */
     return rc;
 }
 
 static int check_image_options(const struct sdk_options *o, enum program_form form, struct dsdn_error *error)
 {
     const char *unused = o->mode ? "mode" : o->base ? "base" : o->image_publisher ? "image_publisher" : NULL;
-    if (unused && form == PROGRAM_OTHER) return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for scripts and images", unused);
+    if (unused && form == PROGRAM_OTHER && !program_is_project(o->program)) return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for scripts and images", unused);
     if (o->requirements && form != PROGRAM_PYTHON) return dsdn_fail(error, DSDN_E_USAGE, "the option \"requirements\" is for Python scripts");
     if (o->mode && strcmp(o->mode, "exact") != 0 && strcmp(o->mode, "fast") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "the option \"mode\" must be exact or fast");
     return DSDN_OK;
 }
 
+/* As `dsdn run --local` does, a local run reads the network only for what is published there. */
+static int open_program(struct program *p, struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, bool is_local,
+                        struct dsdn_error *error)
+{
+    const struct sdk_options *o = &call->options;
+    const bool is_offline = is_local && !client_input_count(options) && !o->image_publisher && (!o->base || image_source_can_build(o->base));
+    struct program_request request = {.space = call->sdk->space,
+                                      .run = *options,
+                                      .images = {.publisher = o->image_publisher, .base = o->base},
+                                      .requirements = o->requirements,
+                                      .image_option = o->mode ? o->mode : o->base ? "base" : NULL,
+                                      .is_local = is_local,
+                                      .is_private = !is_local && !options->is_public,
+                                      .force = o->allow_secrets,
+                                      .is_of_library = true};
+    if (o->mode) request.mode = strcmp(o->mode, "fast") == 0 ? DSDN_IMAGE_PREFERS_FAST : DSDN_IMAGE_PREFERS_EXACT;
+    sdk_stage(call, "building", 0, 0);
+    return program_open(p, &request, &client->options, is_offline ? NULL : client, error);
+}
+
+static int run_here(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, struct dsdn_error *error)
+{
+    struct dsdn_result *result = NULL;
+    struct program p;
+    int rc = open_program(&p, call, client, options, true, error);
+    if (!rc) sdk_stage(call, "running", 40, 40);
+    if (!rc) rc = program_run_here(&p, &p.options, &result, error);
+    return program_close(&p, rc) ? rc : sdk_local_keep(call, result, error);
+}
+
 static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32],
                         struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
-    struct local_image image = {.layer_cnt = 0};
-    struct image_source source;
-    struct image_run run = {.source = &source};
-    if (o->mode) run.mode = strcmp(o->mode, "fast") == 0 ? DSDN_IMAGE_PREFERS_FAST : DSDN_IMAGE_PREFERS_EXACT;
-    sdk_stage(call, "building", 0, 0);
-    int rc = image_source_open(&source, &(struct image_settings){.publisher = o->image_publisher, .base = o->base}, &client->options, client, error);
-    if (!rc) rc = image_run_build(&run, o->program, o->requirements, &image, error);
-    if (!rc) rc = outgoing_check_run(client, &(struct outgoing_run){options, &image, .force = o->allow_secrets, .is_of_library = true}, error);
+    struct privacy privacy = {.on = (const char *const *)o->on.items, .on_cnt = o->on.cnt};
+    struct program p;
+    int rc = open_program(&p, call, client, options, false, error);
     if (!rc) sdk_stage(call, "submitting", 0, 50);
-    if (!rc) rc = image_run_submit(&run, options, &(struct work_terms){.auction = false}, workload, error);
-    local_image_free(&image);
-    image_source_close(&source);
-    return rc;
+    if (!rc) rc = program_submit(&p, &p.options, &(struct work_terms){.privacy = options->is_public ? NULL : &privacy}, workload, error);
+    if (!rc) client_privacy_describe(&call->json, &privacy);
+    return program_close(&p, rc);
 }
 
 int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
@@ -57,7 +100,9 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
     const struct sdk_options *o = &call->options;
     struct intent_spec spec = {.nodes = 0};
     enum program_form form = image_run_form(o->program);
-    int rc = check_image_options(o, form, error);
+    enum audience audience;
+    int rc = read_audience(o, &audience, error);
+    if (!rc) rc = check_image_options(o, form, error);
     if (!rc && o->priority) rc = apply_priority(client, o->priority, &spec, error);
     if (rc) return rc;
     const struct dsdn_run_options run = {.struct_size = sizeof run,
@@ -81,11 +126,14 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .folder_cnt = o->dirs.cnt,
                                          .seed = o->seed,
                                          .start_s = o->time,
-                                         .allow_secrets = o->allow_secrets};
+                                         .allow_secrets = o->allow_secrets,
+                                         .is_public = audience == AUDIENCE_PUBLIC};
+    if (audience == AUDIENCE_LOCAL) return run_here(call, client, &run, error);
+    const bool is_image = form != PROGRAM_OTHER || program_is_project(o->program) || audience == AUDIENCE_PRIVATE;
     uint8_t workload[32] = {0};
     char hex[65];
-    if (form == PROGRAM_OTHER) sdk_stage(call, "submitting", 0, 50);
-    rc = form == PROGRAM_OTHER ? dsdn_run_workload(client, &run, workload, error) : submit_image(call, client, &run, workload, error);
+    if (!is_image) sdk_stage(call, "submitting", 0, 50);
+    rc = is_image ? submit_image(call, client, &run, workload, error) : dsdn_run_workload(client, &run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc && !dsdn_zero32(workload)) agent_warn(client, "workload %s may have been submitted, and may still run", hex);
     if (!rc) (void)client_describe_workload(&call->json, client, workload);
@@ -111,6 +159,14 @@ static int check_ended(struct dsdn_sdk_call *call, const struct dsdn *client, co
 }
 
 /* A result that is not confirmed is never returned as a success. */
+static int judge_result(struct dsdn_sdk_call *call, const uint8_t workload[32], const struct dsdn_result *r, struct dsdn_error *error)
+{
+    if (r->failure.code && (call->options.check || r->failure.code != DSDN_E_INCOMPLETE)) return client_fail(error, &r->failure);
+    client_describe_id(&call->json, "id", workload);
+    client_describe_result(&call->json, r);
+    return DSDN_OK;
+}
+
 static int take_result(struct dsdn_sdk_call *call, struct dsdn *client, const uint8_t workload[32], struct dsdn_error *error)
 {
     sdk_stage(call, "downloading", 90, 99);
@@ -119,15 +175,22 @@ static int take_result(struct dsdn_sdk_call *call, struct dsdn *client, const ui
     const struct dsdn_result *r = call->result;
     sdk_give(call, "output", r->output, r->output_len, NULL);
     sdk_give(call, "log", r->log, r->log_len, NULL);
-    if (r->failure.code && (call->options.check || r->failure.code != DSDN_E_INCOMPLETE)) return client_fail(error, &r->failure);
-    client_describe_id(&call->json, "id", workload);
-    client_describe_result(&call->json, r);
-    return DSDN_OK;
+    return judge_result(call, workload, r, error);
+}
+
+static int take_local_result(struct dsdn_sdk_call *call, struct sdk_local_run *run, struct dsdn_error *error)
+{
+    const struct dsdn_result *result;
+    uint8_t id[32];
+    const int rc = sdk_local_fetch(call, run, &result, id, error);
+    return rc ? rc : judge_result(call, id, result, error);
 }
 
 int sdk_wait(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
+    struct sdk_local_run *local = sdk_local_find(call);
     uint8_t workload[32];
+    if (local) return take_local_result(call, local, error);
     int rc = agent_begin(client, AGENT_READS, error);
     if (rc) return rc;
     rc = client_workloads_find(client, call->options.workload, workload, error);
@@ -138,6 +201,7 @@ int sdk_wait(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error 
 int sdk_cancel(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
     uint8_t workload[32];
+    if (sdk_local_find(call)) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the run was on this machine, and has ended");
     sdk_stage(call, "submitting", 0, 0);
     int rc = agent_begin(client, AGENT_WRITES, error);
     if (rc) return rc;
@@ -180,13 +244,12 @@ int sdk_deploy(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     struct privacy privacy = {.on = (const char *const *)call->options.on.items, .on_cnt = call->options.on.cnt};
     options.privacy = privacy.on_cnt ? &privacy : NULL;
     struct deployment deployment;
-    struct deploy_run run = {.output = NULL};
+    struct deploy_run run = {.result = NULL};
     int rc = deploy_project(client, call->options.path, &options, &deployment, &run, error);
     if (!rc) deploy_describe(&deployment, &call->json);
-    sdk_give(call, "output", run.output, run.output_len, run.output);
-    sdk_give(call, "log", run.log, run.log_len, run.log);
-    run.output = run.log = NULL;
-    deploy_run_free(&run);
+    const struct dsdn_result *r = call->result = run.result;
+    sdk_give(call, "output", r ? r->output : NULL, r ? r->output_len : 0, NULL);
+    sdk_give(call, "log", r ? r->log : NULL, r ? r->log_len : 0, NULL);
     return rc;
 }
 
@@ -240,13 +303,18 @@ int sdk_status(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
 {
     const struct sdk_options *o = &call->options;
     uint8_t workload[32];
+    const struct sdk_local_run *local = sdk_local_find(call);
+    if (local) {
+        sdk_local_describe(&call->json, local);
+        return DSDN_OK;
+    }
     if (o->file) return sdk_file_status(call, client, error);
     if (o->deployment) return write_deployment(call, client, error);
     int rc = o->workload ? DSDN_OK : write_deployments(call, client, error);
     if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
-    if (!o->workload)
-        write_workloads(&call->json, client);
-    else if (!(rc = client_workloads_find(client, o->workload, workload, error)))
-        (void)client_describe_workload(&call->json, client, workload);
+    if (o->workload) rc = client_workloads_find(client, o->workload, workload, error);
+    if (!rc) rc = client_endings_learn(client, o->workload ? workload : NULL, error);
+    if (!rc && !o->workload) write_workloads(&call->json, client);
+    if (!rc && o->workload) (void)client_describe_workload(&call->json, client, workload);
     return agent_end(client, rc);
 }

@@ -147,7 +147,7 @@ type Workload struct {
 	client *Client
 }
 
-// Run submits the program at this path. Program, input and arguments are public.
+// Run starts the program at this path. The options must have an Audience.
 func (c *Client) Run(ctx context.Context, program string, options *RunOptions) (*Workload, error) {
 	r := request{operation: "run", arguments: fields{"program": program}, options: options}
 	if options != nil {

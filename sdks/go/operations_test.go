@@ -76,10 +76,14 @@ func TestOperations(t *testing.T) {
 	equal(must(net.FileStatus(ctx, "view")).CopiesWanted > 0, true)
 	equal(must(net.Delete(ctx, "view", nil)), 1)
 
-	workload := net.Workload(must(net.Run(ctx, "count.wasm", &RunOptions{Env: map[string]string{"LANG": "C"}, MaxFee: 1e10, Steps: 1e6})).ID)
+	workload := net.Workload(must(net.Run(ctx, "count.wasm", &RunOptions{Audience: Public, Env: map[string]string{"LANG": "C"}, MaxFee: 1e10, Steps: 1e6})).ID)
 	result, err := workload.Wait(ctx)
 	equal([]any{code(nil, err), result.ExitCode, string(result.Log)}, []any{"INCOMPLETE", 2, "usage: count WORD\n"})
 	equal(must(workload.Status(ctx)).State, "done")
+	equal(code(net.Run(ctx, "count.wasm", nil)), "USAGE")
+	equal(code(net.Run(ctx, "count.wasm", &RunOptions{Audience: Public, On: []string{"any"}})), "USAGE")
+	local := must(net.Run(ctx, "count.wasm", &RunOptions{Audience: Local, Args: []string{"a"}, Input: []byte("a b")}))
+	equal(string(must(local.Wait(ctx)).Output), "1 of 2 words are \"a\"\n")
 
 	equal(must(net.Deploy(ctx, "site", &DeployOptions{Name: "page"})).Intent.Type, "static")
 	equal(must(net.Deployment(ctx, "page")).Name, "page")

@@ -125,8 +125,21 @@ type DeployOptions struct {
 	On []string `json:"on,omitempty"`
 }
 
+// Audience says who can read a run: its program, its data and its result.
+type Audience string
+
+// A run needs one of these.
+const (
+	Public  Audience = "public"  // anybody
+	Private Audience = "private" // the operators of its nodes
+	Local   Audience = "local"   // it runs on this machine
+)
+
 // RunOptions are the options of Run.
 type RunOptions struct {
+	Audience Audience `json:"audience,omitempty"`
+	On       []string `json:"on,omitempty"` // the operators of a private run, as for `dsdn run --on`
+
 	Input     []byte            `json:"-"`
 	InputPath string            `json:"input_path,omitempty"`
 	Args      []string          `json:"args,omitempty"`
@@ -212,7 +225,7 @@ type Summary struct {
 // WorkloadStatus is the state of a workload.
 type WorkloadStatus struct {
 	ID     string
-	State  string // "queued", "running", "done", "failed" or "cancelled"
+	State  string // "queued", "running", "ended", "done", "failed" or "cancelled"
 	Reason string // why it failed
 }
 

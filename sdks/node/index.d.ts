@@ -51,8 +51,8 @@ export interface Client extends AsyncDisposable {
   /** Makes an earlier state current again, in one commit.  `at` is a time, a snapshot, `seq:N` or `commit:N`. */
   restore(bucket: string, at: string, options?: CallOptions & {prefix?: string; delete?: boolean; dryRun?: boolean}): Promise<Restoration>;
 
-  /** Submits the program at this path.  Program, input and arguments are public. */
-  run(program: string, options?: RunOptions): Promise<Workload>;
+  /** Starts the program at this path. */
+  run(program: string, options: RunOptions): Promise<Workload>;
   workload(id: string): Workload;
   deploy(path: string, options?: DeployOptions): Promise<Deployment & {output: Buffer; log: Buffer}>;
   deployment(name: string, options?: CallOptions): Promise<Deployment>;
@@ -123,6 +123,10 @@ export interface ReadOptions extends CallOptions { offset?: number; length?: num
 export interface DeployOptions extends CallOptions { name?: string; public?: boolean; days?: number; force?: boolean; on?: string[] }
 
 export interface RunOptions extends CallOptions {
+  /** Who can read the program, its data and its result: anybody, the operators of its nodes, or only this machine. */
+  audience: 'public' | 'private' | 'local';
+  /** The operators of a private run, as for `dsdn run --on`. */
+  on?: string[];
   input?: Data;
   inputPath?: string;
   args?: string[];
@@ -191,7 +195,7 @@ export interface Summary {
   conflicts: number;
 }
 
-export interface WorkloadStatus { id: string; state: 'queued' | 'running' | 'done' | 'failed' | 'cancelled'; reason?: string }
+export interface WorkloadStatus { id: string; state: 'queued' | 'running' | 'ended' | 'done' | 'failed' | 'cancelled'; reason?: string }
 
 export interface Result {
   succeeded: boolean;

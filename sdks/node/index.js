@@ -177,7 +177,8 @@ function client(handle, connection) {
     undelete: (bucket, key, options) => call('undelete', {...options, bucket, key}),
     restore: (bucket, at, options) => call('restore', {...options, bucket, at}),
 
-    async run(program, {input, ...options} = {}) {
+    async run(program, given) {
+      const {input, ...options} = {...given}; // the library explains a missing audience
       const submitted = await call('run', {...options, program}, input === undefined ? undefined : toBytes(input));
       return workload(handle, submitted.id);
     },

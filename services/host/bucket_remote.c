@@ -7,6 +7,7 @@
 #include "services/host/host.h"
 #include "services/host/light.h"
 #include "sinks/buckets/commit.h"
+#include "sinks/transfer/credit.h"
 #include "sinks/transfer/search.h"
 #include "statemachine/system.h"
 
@@ -287,13 +288,14 @@ static void take_output(void *self, const struct dsdn_client_out *out)
     (void)remote_take(self, out);
 }
 
-static int open_exchange(struct remote *r, struct dsdn_error *error)
+/* `reader` NULL: a random key. */
+static int open_exchange(struct remote *r, const struct dsdn_sign_key *reader, struct dsdn_error *error)
 {
     uint8_t seeds[2][32];
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds) return dsdn_fail_errno(error, errno, "reading random bytes");
     dsdn_sign_key_from_seed(&r->anonymous, seeds[0]);
     const struct dsdn_client_options client = {
-        .genesis = r->options.follower->genesis.hash, .key = r->options.key ? r->options.key : &r->anonymous, .seed = seeds[1]};
+        .genesis = r->options.follower->genesis.hash, .key = reader ? reader : &r->anonymous, .seed = seeds[1]};
     r->exchange = (struct dsdn_exchange){dsdn_client_new(&client), NULL, find_address, take_output, r, find_pin};
     r->options.transfers = r->exchange.client;
     if (!r->exchange.client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
@@ -314,7 +316,8 @@ static int open_read_payer(struct remote *r, struct dsdn_error *error)
     return r->options.key && options.dir ? read_payer_open(&options, &r->reads, error) : DSDN_OK;
 }
 
-static int open_on_host(struct host *host, const struct remote_options *options, const char *funding, struct remote **remote, struct dsdn_error *error)
+static int open_on_host(struct host *host, const struct remote_options *options, const struct dsdn_sign_key *reader, const char *funding,
+                        struct remote **remote, struct dsdn_error *error)
 {
     const struct remote_options own = {.follower = &host->follower,
                                        .live = host_is_live,
@@ -330,7 +333,7 @@ static int open_on_host(struct host *host, const struct remote_options *options,
     (*remote)->host = host;
     (*remote)->funding = funding;
     (*remote)->lines = funding ? NULL : &host->lines;
-    if (!(rc = open_exchange(*remote, error)) && !(rc = open_read_payer(*remote, error))) return DSDN_OK;
+    if (!(rc = open_exchange(*remote, reader, error)) && !(rc = open_read_payer(*remote, error))) return DSDN_OK;
     remote_close(*remote);
     *remote = NULL;
     return rc;
@@ -338,13 +341,22 @@ static int open_on_host(struct host *host, const struct remote_options *options,
 
 int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error)
 {
-    return open_on_host(host, options, NULL, remote, error);
+    return open_on_host(host, options, options->key, NULL, remote, error);
 }
 
 int remote_open_beside(struct host *host, const struct remote_options *options, const char *funding, struct remote **remote, int *fd,
                        struct dsdn_error *error)
 {
-    int rc = open_on_host(host, options, funding, remote, error);
+    int rc = open_on_host(host, options, options->key, funding, remote, error);
     *fd = rc ? -1 : dsdn_carry_fd((*remote)->exchange.carrier);
+    return rc;
+}
+
+int remote_open_for_customer(struct host *host, const struct dsdn_sign_key *node, const uint8_t customer[32], struct remote **remote, int *fd,
+                             struct dsdn_error *error)
+{
+    int rc = open_on_host(host, &(struct remote_options){.key = NULL}, node, "", remote, error);
+    *fd = rc ? -1 : dsdn_carry_fd((*remote)->exchange.carrier);
+    if (!rc && dsdn_read_price(host_state(host))) dsdn_client_name_customer((*remote)->exchange.client, customer);
     return rc;
 }

@@ -49,6 +49,7 @@ struct source {
     bool has_stated, is_due;
     uint64_t throttled; /* while we offered to pay */
     int64_t expected;   /* that others will read; booked as a debt once the node has stated our credit */
+    int64_t most;       /* that this may add to the debt */
     bool prepays;       /* that debt is paid at once, and not in whole payments */
 };
 
@@ -134,7 +135,7 @@ static void record_reads(struct read_payer *p, struct read_ledger *l)
         read_debt_add(debt, s->charged);
         if (s->has_stated) read_debt_reconcile(debt, s->stated);
         if (s->has_stated && s->expected) {
-            debt->owed += s->expected;
+            debt->owed = MIN(debt->owed + s->expected, MAX(debt->owed, 0) + s->most);
             s->expected = 0;
             s->prepays = true;
         }
@@ -403,7 +404,7 @@ void read_payer_turn(struct read_payer *p, uint64_t now_ms)
     tell_if_slow(p, now_ms);
 }
 
-int read_payer_prepay(struct read_payer *p, const uint8_t node[32], uint64_t bytes, struct dsdn_error *error)
+int read_payer_prepay(struct read_payer *p, const uint8_t node[32], uint64_t bytes, uint64_t most, struct dsdn_error *error)
 {
     if (!p) return dsdn_fail(error, DSDN_E_USAGE, "this key pays for no reads");
     if (!p->settled_ms) settle(p);
@@ -411,6 +412,7 @@ int read_payer_prepay(struct read_payer *p, const uint8_t node[32], uint64_t byt
     struct source *s = touch_source(p, node);
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the payments of downloads");
     s->expected = (int64_t)bytes;
+    s->most = (int64_t)most;
     dsdn_client_ask_credit(p->options.transfers, node);
     return DSDN_OK;
 }

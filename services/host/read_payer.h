@@ -43,10 +43,10 @@ void read_payer_applied(struct read_payer *p, const struct dsdn_prepared *batch)
 /* While the follower has a state. */
 void read_payer_turn(struct read_payer *p, uint64_t now_ms);
 
-/* read_payer_prepay raises the account's credit with a node to so many bytes, which others will read.  It
- * first asks the node what is left.  read_payer_is_prepaying is true while a node has not answered, or its
+/* read_payer_prepay raises the account's credit with a node to so many bytes, which others will read, but by
+ * no more than `most`.  It first asks the node what is left.  read_payer_is_prepaying is true while a node has not answered, or its
  * payment has not been sent.  It fails if nothing can be paid, such as with an empty budget. */
-int read_payer_prepay(struct read_payer *p, const uint8_t node[32], uint64_t bytes, struct dsdn_error *error);
+int read_payer_prepay(struct read_payer *p, const uint8_t node[32], uint64_t bytes, uint64_t most, struct dsdn_error *error);
 bool read_payer_is_prepaying(const struct read_payer *p);
 
 /* read_payer_flush pays at once what is due.  read_payer_is_sending is true until a coordinator has answered.

@@ -16,6 +16,7 @@ struct image_workload {
     struct memory_fetch parts[COMPUTE_PARTS];
     struct layer_set *machine, *layers;
     uint32_t layer_cnt;
+    uint8_t contract[32]; /* zeros: it does not run in a rented slot */
     uint64_t host_mb;
     struct image_task task;
     struct image_process *process;
@@ -84,6 +85,7 @@ static int acquire_layers(struct image_workload *w, struct dsdn_error *error)
     uint32_t row = dsdn_workload_find(s, run->workload);
     if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log no longer has it");
     w->layer_cnt = manifest.layer_cnt;
+    memcpy(w->contract, dsdn_workload_at(s, row)->contract, 32);
     return layers_acquire(w->program, dsdn_workload_at(s, row)->submitter, manifest.layers, manifest.layer_cnt,
                           run->mode == DSDN_RUN_SANDBOX ? LAYERS_EXTRACTED : LAYERS_FILES, &w->layers, error);
 }
@@ -92,6 +94,7 @@ static int await_layers(struct image_workload *w, struct dsdn_error *error)
 {
     struct task_run *run = &w->task.run;
     int rc = layers_status(w->layers, error);
+    if (rc != DSDN_E_AGAIN) layers_keep(w->layers, w->contract);
     if (!rc && w->machine) rc = layers_status(w->machine, error);
     if (rc) return rc;
     for (uint32_t i = 0; i < w->layer_cnt; i++)

@@ -1,6 +1,9 @@
 #include "services/node/layers.h"
 
+#include "guest/machine.h"
+#include "roles/book/queries.h"
 #include "services/node/image_task.h"
+#include "services/node/input_fetch.h"
 #include "services/node/layer_fetch.h"
 #include "services/node/private.h"
 
@@ -29,6 +32,12 @@ struct activity {
     struct layer_fetch *fetch;
     struct image_process *extraction;
     bool on_worker, extracted;
+    /* Of a listing.  Its tree is `extracted` too, and tree_bytes counts both forms. */
+    bool is_listing, has_image;
+    struct input_fetch *input;
+    bool input_is_tree;
+    uint64_t input_bytes; /* that the fetch will write */
+    char image[DSDN_CACHE_PATH_CAP + sizeof "/image"];
     uint64_t erase_ms;           /* not before this time */
     struct dsdn_error job_error; /* of the worker */
     struct dsdn_error file_error;
@@ -74,9 +83,12 @@ static void start_job(struct activity *a, enum work_kind kind, void (*run)(struc
 static void stop_activity(struct activity *a)
 {
     if (a->fetch) a->layers->fetched_bytes += layer_fetch_written(a->fetch);
+    if (a->input) a->layers->fetched_bytes += input_fetch_done(a->input);
     layer_fetch_free(a->fetch);
+    input_fetch_free(a->input);
     image_process_free(a->extraction);
     a->fetch = NULL;
+    a->input = NULL;
     a->extraction = NULL;
 }
 
@@ -90,6 +102,7 @@ static uint64_t pending_bytes(const struct layers *l)
         const struct activity *a = e->user;
         if (a && a->fetch) bytes += e->file_bytes - layer_fetch_written(a->fetch);
         if (a && a->extraction) bytes += e->tree_bytes;
+        if (a && a->input) bytes += a->input_bytes - MIN(a->input_bytes, input_fetch_done(a->input));
     }
     return bytes;
 }
@@ -153,8 +166,17 @@ static void on_erased(struct work_item *item)
     free(a);
 }
 
+static void end_contracts(struct layers *l)
+{
+    const struct host *host = &l->program->host;
+    for (struct dsdn_cached *e = l->cache.entries; e && host->has_state; e = e->next)
+        if (!dsdn_zero32(e->contract) && !dsdn_contract_running(host_state(host), e->contract))
+            dsdn_layer_cache_end_contract(e);
+}
+
 static void tidy(struct layers *l)
 {
+    end_contracts(l);
     dsdn_layer_cache_tidy(&l->cache, current_limit(l), clock_time());
     for (struct dsdn_cached *e = l->cache.entries; e; e = e->next) {
         bool goes = e->state == DSDN_CACHED_OBSOLETE || (e->state == DSDN_CACHED_FALSE && e->file_bytes);
@@ -209,7 +231,8 @@ static int step_file(struct activity *a, struct dsdn_error *error)
     }
     if (a->file_error.code) return dsdn_fail(error, a->file_error.code, "%s", a->file_error.message);
     if (e->state == DSDN_CACHED_VERIFIED &&
-        (access(e->file, F_OK) != 0 || (a->extracted && access(e->tree, F_OK) != 0)))
+        (access(e->file, F_OK) != 0 || (a->extracted && access(e->tree, F_OK) != 0) ||
+         (a->has_image && access(a->image, F_OK) != 0)))
         e->state = DSDN_CACHED_OBSOLETE;
     return e->state == DSDN_CACHED_VERIFIED ? DSDN_OK : DSDN_E_AGAIN;
 }
@@ -250,20 +273,22 @@ static int step_tree(struct activity *a, struct dsdn_error *error)
 /* What an owner's sets hold of an entry, or will hold.  Until a tree is measured, it counts as its file. */
 static uint64_t held_bytes(const struct layers *l, const struct dsdn_cached *e, const uint8_t owner[32])
 {
+    const struct activity *a = e->user;
     uint64_t bytes = 0;
     for (const struct layer_set *set = l->sets; set; set = set->next) {
         if (set->error.code || !dsdn_equal32(set->owner, owner)) continue;
         uint64_t tree = set->form != LAYERS_EXTRACTED ? 0 : e->tree_bytes ? e->tree_bytes : e->layer.size;
+        if (a && a->is_listing) tree = e->tree_bytes;
         for (uint32_t i = 0; i < set->cnt; i++)
             if (set->entries[i] == e) bytes = MAX(bytes, e->layer.size + tree);
     }
     return bytes;
 }
 
-static int check_share(const struct layer_set *set, struct dsdn_error *error)
+static int check_share(const struct layer_set *set, uint64_t more_bytes, struct dsdn_error *error)
 {
     const struct layers *l = set->layers;
-    uint64_t held = 0;
+    uint64_t held = more_bytes;
     if (dsdn_zero32(set->owner)) return DSDN_OK;
     for (const struct dsdn_cached *e = l->cache.entries; e; e = e->next) held += held_bytes(l, e, set->owner);
     /* A cache that has to shrink still serves what it has. */
@@ -273,6 +298,45 @@ static int check_share(const struct layer_set *set, struct dsdn_error *error)
                      "its owner's layers would take %llu MiB, and one owner gets half of the layer cache, "
                      "which is %llu MiB",
                      (unsigned long long)(held >> 20) + 1, (unsigned long long)(share >> 20));
+}
+
+/* The set's owner pays for the reads.  AGAIN: there is no room yet. */
+static int begin_input(struct activity *a, const struct layer_set *set, struct dsdn_error *error)
+{
+    struct dsdn_cached *e = a->entry;
+    struct listing listing;
+    int rc = listing_map(e->file, &listing, error);
+    a->input_is_tree = set->form == LAYERS_EXTRACTED;
+    a->input_bytes = listing_disk_bytes(&listing);
+    (void)snprintf(a->image, sizeof a->image, "%s/image", e->scratch);
+    if (!rc && !a->input_is_tree && a->input_bytes > DSDN_GUEST_REGION_MAX)
+        rc = dsdn_fail(error, DSDN_E_NO_SPACE, "its input does not fit into a virtual machine");
+    if (!rc) rc = check_share(set, a->input_bytes, error);
+    if (!rc) rc = make_room(a, a->input_bytes, error);
+    if (!rc) {
+        e->tree_bytes += a->input_bytes;
+        rc = input_fetch_begin(a->layers->program, a->layers->workers, &listing, set->owner, a->input_is_tree,
+                               a->input_is_tree ? e->tree : a->image, &a->input, error);
+    }
+    listing_close(&listing);
+    return rc;
+}
+
+/* A set that needs the other form waits for the fetch under way, and then begins its own. */
+static int step_input(struct activity *a, const struct layer_set *set, struct dsdn_error *error)
+{
+    const bool *is_there = set->form == LAYERS_EXTRACTED ? &a->extracted : &a->has_image;
+    if (*is_there) return DSDN_OK;
+    int rc = a->input ? DSDN_OK : begin_input(a, set, error);
+    if (!rc) rc = input_fetch_step(a->input, error);
+    if (rc == DSDN_E_AGAIN) return rc;
+    stop_activity(a);
+    if (rc) {
+        a->entry->state = DSDN_CACHED_OBSOLETE; /* with whatever was written */
+        return rc;
+    }
+    *(a->input_is_tree ? &a->extracted : &a->has_image) = true;
+    return *is_there ? DSDN_OK : DSDN_E_AGAIN;
 }
 
 static int step_next_layer(struct layer_set *set, struct dsdn_error *error)
@@ -287,6 +351,8 @@ static int step_next_layer(struct layer_set *set, struct dsdn_error *error)
     if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a layer");
     int rc = step_file(a, error);
     if (rc || set->form == LAYERS_UNCHECKED) return rc;
+    if (!a->is_listing && !a->extraction && !a->extracted) a->is_listing = listing_is_at(a->entry->file);
+    if (a->is_listing) return step_input(a, set, error);
     if (!a->extraction && !a->extracted) rc = dsdn_layer_check(a->entry->file, error);
     return rc || set->form == LAYERS_FILES ? rc : step_tree(a, error);
 }
@@ -297,7 +363,7 @@ static void step_set(struct layer_set *set)
         struct dsdn_error error = DSDN_ERROR_INIT;
         int rc = step_next_layer(set, &error);
         if (rc == DSDN_E_AGAIN) return;
-        if (!rc && set->form == LAYERS_EXTRACTED) rc = check_share(set, &error);
+        if (!rc && set->form == LAYERS_EXTRACTED) rc = check_share(set, 0, &error);
         if (rc)
             set->error = error;
         else
@@ -325,7 +391,7 @@ int layers_acquire(struct node_service *p, const uint8_t *owner, const struct ds
     }
     if (owner) memcpy(set->owner, owner, 32);
     *out = l->sets = set;
-    set->error.code = check_share(set, &set->error);
+    set->error.code = check_share(set, 0, &set->error);
     return DSDN_OK;
 }
 
@@ -337,7 +403,21 @@ int layers_status(const struct layer_set *set, struct dsdn_error *error)
 
 const char *layers_path(const struct layer_set *set, uint32_t index)
 {
-    return set->form == LAYERS_EXTRACTED ? set->entries[index]->tree : set->entries[index]->file;
+    const struct dsdn_cached *e = set->entries[index];
+    const struct activity *a = e->user;
+    if (set->form == LAYERS_EXTRACTED) return e->tree;
+    return set->form == LAYERS_FILES && a->is_listing ? a->image : e->file;
+}
+
+void layers_keep(struct layer_set *set, const uint8_t contract[32])
+{
+    const struct dsdn_state *s = host_state(&set->layers->program->host);
+    const struct dsdn_row_contract *wanted = dsdn_contract_running(s, contract);
+    for (uint32_t i = 0; wanted && i < set->ready_cnt; i++) {
+        struct dsdn_cached *e = set->entries[i];
+        const struct dsdn_row_contract *keeper = dsdn_contract_running(s, e->contract);
+        if (!keeper || dsdn_contract_ends(keeper) < dsdn_contract_ends(wanted)) memcpy(e->contract, contract, 32);
+    }
 }
 
 bool layers_any_extracted(const struct layers *layers)
@@ -358,7 +438,7 @@ void layers_release(struct layer_set *set)
         if (!e) continue;
         const struct activity *a = e->user;
         dsdn_layer_cache_unpin(e, clock_time());
-        if (!e->pins && a && a->extraction)
+        if (!e->pins && a && (a->extraction || a->input))
             e->state = DSDN_CACHED_OBSOLETE; /* nobody would measure the result */
     }
     set->layers->tidy_ms = 0;

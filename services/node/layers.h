@@ -1,4 +1,5 @@
 /* layers.h: brings the layers of an image into the node's cache, DATA/layers, for a workload or a service.
+ * A layer that is a listing (sinks/buckets/listing.h) is ready once the files that it names are there.
  * Everything here is called on the loop's thread and returns at once.
  *
  *     layers_acquire(p, owner, manifest.layers, manifest.layer_cnt, form, &set, &error);
@@ -30,6 +31,9 @@ int layers_status(const struct layer_set *set, struct dsdn_error *error);
 
 /* An absolute path, valid until the set is released. */
 const char *layers_path(const struct layer_set *set, uint32_t index);
+
+/* The layers that are ready stay until this contract ends, even private ones, unless the cache needs their room. */
+void layers_keep(struct layer_set *set, const uint8_t contract[32]);
 
 /* Accepts NULL. */
 void layers_release(struct layer_set *set);

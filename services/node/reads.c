@@ -12,6 +12,7 @@ enum {
     SESSIONS = 8,      /* of one key that can have a payer at a time */
     VERDICTS = 4,      /* chunks of one key whose verdict is cached ... */
     VERDICT_MS = 1000, /* ... for this long */
+    RECHECK_MS = 250,
     SAVE_PAYMENT_MS = 1000,
     SAVE_CHARGES_MS = 30000, /* a crash forgets the charges of this long */
     FILE_MAX = 1 << 30,
@@ -21,6 +22,9 @@ struct reader {
     struct paid_session {
         uint8_t id[16], account[32];
         uint64_t shown_ms;
+        bool is_customer;    /* the account has signed nothing: the reader has only named it */
+        bool is_served;      /* then: the log shows that the reader runs a workload of it ... */
+        uint64_t recheck_ms; /* ... and is asked again at this time */
     } sessions[SESSIONS];
     struct verdict {
         uint32_t chunk;
@@ -114,13 +118,33 @@ static void note_payer(const struct request *r)
     memcpy(s->id, r->job.ask.session, sizeof s->id);
     memcpy(s->account, r->job.ask.peer, 32);
     s->shown_ms = clock_ticks();
+    s->is_customer = dsdn_is_customer_mark(r->job.ask.signature);
+    s->recheck_ms = 0;
+}
+
+/* A customer has signed nothing for this reader, so it gets no advance: it spends only what it has paid. */
+static bool has_prepaid(struct node_service *p, const uint8_t customer[32])
+{
+    return dsdn_credits_of(&p->reads.credits, customer) > 0;
+}
+
+static bool may_charge(struct node_service *p, const struct request *r, struct paid_session *s)
+{
+    const struct dsdn_state *state = host_state(&p->host);
+    if (!s->is_customer) return dsdn_credits_allow(&p->reads.credits, state, s->account, clock_ticks());
+    if (!has_prepaid(p, s->account)) return false;
+    if (clock_ticks() >= s->recheck_ms) {
+        s->is_served = dsdn_read_is_for_run(state, r->job.peer.id, s->account);
+        s->recheck_ms = clock_ticks() + RECHECK_MS;
+    }
+    return s->is_served;
 }
 
 static bool find_payer(struct node_service *p, struct request *r)
 {
-    const struct paid_session *s = entry_for(r);
+    struct paid_session *s = entry_for(r);
     if (memcmp(s->id, r->job.ask.session, sizeof s->id) != 0 || dsdn_zero32(s->account) ||
-        !dsdn_credits_allow(&p->reads.credits, host_state(&p->host), s->account, clock_ticks()))
+        !may_charge(p, r, s))
         return false;
     memcpy(r->payer, s->account, 32);
     return true;
@@ -138,10 +162,9 @@ static const struct verdict *verdict_on(const struct dsdn_state *s, const struct
     return v;
 }
 
-/* The customer has signed nothing for this reader, so it gets no advance: it spends only what it has paid. */
 static bool find_customer(struct node_service *p, struct request *r, const struct verdict *v)
 {
-    if (dsdn_zero32(v->customer) || dsdn_credits_of(&p->reads.credits, v->customer) <= 0) return false;
+    if (dsdn_zero32(v->customer) || !has_prepaid(p, v->customer)) return false;
     memcpy(r->payer, v->customer, 32);
     return true;
 }

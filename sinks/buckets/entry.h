@@ -21,6 +21,7 @@ enum bucket_internal {
     BUCKET_CONFIGURATION = 'c', /* of the S3 gateway, such as CORS rules */
     BUCKET_FOLDER = 'f',        /* identifies the local folder that the bucket was made for */
     BUCKET_HISTORY = 'h',       /* see commit.h */
+    BUCKET_JOBS = 'j',          /* the finished jobs of `dsdn run --each` */
     BUCKET_SEAL = 'l',          /* only in a seal: what it is, and its volumes */
     BUCKET_NULL_VERSIONS = 'n',
     BUCKET_SNAPSHOTS = 's',

@@ -126,6 +126,7 @@ static enum reason judge_volume(const struct plan *p, const struct surveyed_volu
         carried++;
     }
     if (!s->bytes || w->deleted || gatherings_have_volume(p->survey->bucket, w->id)) return REASON_NONE;
+    if (p->survey->pins.cnt && w->readable) return REASON_NONE; /* it could not be deleted afterwards (pins.h) */
     uint64_t padded = volume_chunk_size(w->code, s->bytes) * volume_data_cnt(w->code), dead = padded < w->size ? w->size - padded : 0;
     if (p->upkeep->mode == UPKEEP_PURGE) return !w->locked && (carried < w->member_cnt || w->has_strays) ? REASON_NEEDED : REASON_NONE;
     if (!w->readable) return p->survey->scope.shallow || map_volume_is_busy(p->survey->bucket, w->id) ? REASON_NONE : REASON_NEEDED;

@@ -220,7 +220,8 @@ static int is_revived(struct draft *d, struct dsdn_view key, bool *revived, stru
     if (!name.len) name = version_key_parse(BUCKET_NULL_VERSIONS, key, NULL);
     *revived = name.len
                    ? key.bytes[0] != BUCKET_INTERNAL || d->commit->settings.features.versioning
-                   : key.len > 1 && (key.bytes[1] == BUCKET_CONFIGURATION || key.bytes[1] == BUCKET_FOLDER);
+                   : key.len > 1 && (key.bytes[1] == BUCKET_CONFIGURATION || key.bytes[1] == BUCKET_FOLDER ||
+                                     key.bytes[1] == BUCKET_JOBS);
     if (!*revived) return DSDN_OK;
     int rc = name.len ? versions_latest(d, name, &present, error) : draft_get(d, key, key, &present, error);
     *revived = !present;

@@ -207,7 +207,9 @@ static bool lacks_funds(const struct sealer *z)
 static int check_sealed(struct bucket *b, uint64_t serial, struct dsdn_error *error)
 {
     if (!may_seal(b))
-        return b->sealing.accepted && !b->settings.deleted ? bucket_check_writer(b, error) : DSDN_OK;
+        return b->sealing.accepted && !b->settings.deleted && !b->space->options.is_guest
+                   ? bucket_check_writer(b, error)
+                   : DSDN_OK;
     int rc = seal_watch(b, error);
     if (rc) return rc;
     struct sealer *z = b->sealing.sealer;

@@ -38,6 +38,7 @@ struct space_options {
     struct bucket_writer writer;        /* who we are: a bucket that names another writer is not written to */
     bool claims;                        /* a bucket that is written to and names no writer gets our name */
     bool exclusive;                     /* our writes lose if the bucket has another writer by the time of their commit */
+    bool is_guest;                      /* it writes entries whoever the writer is, and leaves seals and upkeep to that one */
     bool accepts_loss;                  /* a takeover goes on even if too few nodes have the previous writer's tail (tails.h) */
     bool flushes;                       /* the caller asks for BUCKET_LOG when it is done, so commits wait for full volumes */
     uint64_t spool_max;                 /* bytes; 0: 12 GiB, or less on a small disk */

@@ -339,17 +339,25 @@ static int name_failure(int rc, const char *snapshot, uint64_t generation, struc
                     : dsdn_fail(error, rc, "commit %" PRIu64 ": %s", generation, why.message);
 }
 
+/* Merges must go on even if the index is lost, and its pins are of no use then. */
+static int read_pins(struct bucket_survey *v, struct dsdn_error *error)
+{
+    int rc = bucket_pins_read(v->bucket, &v->head, &v->pins, error);
+    return v->scope.shallow && rc != DSDN_E_AGAIN ? DSDN_OK : rc;
+}
+
 int survey_step(struct bucket_survey *v, struct dsdn_error *error)
 {
     const struct bucket_history *h = &v->history;
     int rc = stock_step(v, error);
-    if (rc || v->scope.shallow || (rc = bucket_history_read(v->bucket, &v->history, error))) return rc;
+    if (!rc && v->scope.shallow) return read_pins(v, error);
+    if (rc || (rc = bucket_history_read(v->bucket, &v->history, error))) return rc;
     for (size_t work = 0; v->next < h->commit_cnt + h->snapshot_cnt; v->next++) {
         const struct bucket_snapshot *s = v->next < h->commit_cnt ? NULL : &h->snapshots[v->next - h->commit_cnt];
         if (work >= UPKEEP_STEP_ENTRIES) return space_yield(v->bucket->space, "reading the history of the bucket", error);
         if ((rc = s ? mark_snapshot(v, s, &work, error) : mark_commit(v, &work, error))) return name_failure(rc, s ? s->name : NULL, v->walk.generation, error);
     }
-    return DSDN_OK;
+    return read_pins(v, error);
 }
 
 /* That is so if the history reaches back to a settled commit, and no later one has lowered the retention or removed a snapshot. */

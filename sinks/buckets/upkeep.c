@@ -153,10 +153,24 @@ static int convert(struct upkeep *u, struct dsdn_error *error)
     return rc;
 }
 
+/* The survey reports an index that cannot be read, and a pin that stays is tried again in the next round. */
+static int unpin(struct upkeep *u, struct dsdn_error *error)
+{
+    int rc = bucket_unpin(u->bucket, space_log(u->bucket->space).time_ms, &u->unpinned_cnt, error);
+    if (rc == DSDN_E_AGAIN) return rc;
+    u->unpinned = true;
+    if (u->unpinned_cnt) begin_drain(u);
+    return DSDN_OK;
+}
+
 /* A deleted bucket is not converted: all that is left to do is to delete its packs. */
 static int survey(struct upkeep *u, struct dsdn_error *error)
 {
     if (!u->survey && u->bucket->commit.settings.format1 && !u->bucket->settings.deleted) return convert(u, error);
+    if (!u->unpinned && u->mode != UPKEEP_MERGE) {
+        const int unpinning = unpin(u, error);
+        if (unpinning || u->phase != UPKEEP_SURVEY) return unpinning;
+    }
     int rc = u->survey ? DSDN_OK : begin_survey(u, error);
     if (rc || (rc = stock_step(u->survey, error))) return rc;
     if (u->pass < PASSES_MAX && (rc = merge_undo_step(u->survey, &u->moved_back, error))) return rc;
@@ -426,6 +440,6 @@ int upkeep_advance(struct upkeep *u, struct dsdn_error *error)
 bool upkeep_left_nothing(const struct upkeep *u)
 {
     const struct bucket_survey *v = u->survey;
-    if (!v || !survey_is_whole(v) || v->has_locks || v->volume_cnt || expiry_has_rules(u->expiry)) return false;
+    if (!v || !survey_is_whole(v) || v->has_locks || v->pins.cnt || v->volume_cnt || expiry_has_rules(u->expiry)) return false;
     return v->history.commit_cnt <= 1 && !v->upload_entries && !u->report.spared_packs && dsdn_equal32(v->history.head.root, u->bucket->root);
 }

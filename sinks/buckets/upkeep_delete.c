@@ -41,6 +41,20 @@ static bool is_dead(const struct upkeep *u, const struct surveyed_pack *p, const
     return !u->survey->scope.shallow && !(p->marks & (MARK_KEPT | MARK_LOCKED)) && is_abandoned(u, p, own);
 }
 
+/* Whether a merge may have taken packs out of it. */
+static bool has_successors(const struct surveyed_volume *w)
+{
+    uint64_t used = 0;
+    for (uint32_t i = 0; i < w->member_cnt; i++) used += w->members[i]->size;
+    return used < w->size;
+}
+
+/* A listing may name the loose pack if its move came after a pin.  A merge publishes its volume within a day (pins.h). */
+static bool may_be_listed(const struct bucket_survey *v, const struct surveyed_pack *p)
+{
+    return v->pins.cnt && survey_volume(v, p->volume)->declared_ms + UPKEEP_DAY_MS >= v->pins.oldest_ms;
+}
+
 static void doom_volumes(struct upkeep *u, const struct pack_set *own)
 {
     uint64_t merged_ms = newest_merge_ms(u->survey);
@@ -49,6 +63,7 @@ static void doom_volumes(struct upkeep *u, const struct pack_set *own)
         w->doomed = !w->deleted && !w->locked && (w->pack_cnt ? w->listed : is_orphan(u, w, merged_ms));
         for (uint32_t j = 0; w->doomed && j < w->member_cnt; j++) w->doomed = is_dead(u, w->members[j], own);
         w->replaced = w->doomed && !w->pack_cnt;
+        if (u->survey->pins.cnt && has_successors(w)) w->doomed = false;
         u->has_doomed |= w->doomed;
         u->has_dead |= w->doomed && w->pack_cnt;
     }
@@ -72,7 +87,7 @@ int deletion_choose(struct upkeep *u, struct dsdn_error *error)
         struct surveyed_pack *p = &v->packs[i];
         bool dead = !p->deleted && is_dead(u, p, &own);
         p->replaced = !p->deleted && !dead && p->in_volume && !(p->marks & (MARK_LOOSE | MARK_LOCKED));
-        p->doomed = dead || p->replaced;
+        p->doomed = dead || (p->replaced && !may_be_listed(v, p));
         u->has_doomed |= p->doomed;
         u->has_dead |= dead;
     }
@@ -82,14 +97,6 @@ int deletion_choose(struct upkeep *u, struct dsdn_error *error)
 }
 
 /* ---- the chunks that take their place ---- */
-
-/* Whether a merge may have taken packs out of it. */
-static bool has_successors(const struct surveyed_volume *w)
-{
-    uint64_t used = 0;
-    for (uint32_t i = 0; i < w->member_cnt; i++) used += w->members[i]->size;
-    return used < w->size;
-}
 
 static bool is_needed(const struct bucket_survey *v, const struct surveyed_volume *w)
 {

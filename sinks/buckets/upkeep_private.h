@@ -12,6 +12,7 @@
 #include "log/hash_table.h"
 #include "sinks/buckets/history.h"
 #include "sinks/buckets/merge_private.h"
+#include "sinks/buckets/pins.h"
 #include "sinks/buckets/upkeep.h"
 
 enum { UPKEEP_DAY_MS = 86400000, UPKEEP_PAYBACK_DAYS = 30, UPKEEP_STEP_ENTRIES = 4096, UPKEEP_STEP_BYTES = 2 << 20 };
@@ -102,6 +103,7 @@ struct bucket_survey {
 
     bool stocked; /* the map has been read */
     bool has_locks;
+    struct bucket_pins pins;
     struct volume_policy policy;
     struct run_cursor *map;
     struct surveyed_volume *volumes; /* by id */
@@ -263,6 +265,8 @@ struct upkeep {
     bool compacted;          /* later passes only merge and delete */
     bool has_damage;         /* later passes only delete */
     bool moved_back;         /* see merge_undo.c */
+    bool unpinned;           /* the pins that have ended are deleted ... */
+    uint32_t unpinned_cnt;   /* ... and were so many */
     uint32_t pass;           /* each begins with a survey */
     uint64_t slices, slices_done;
     uint64_t budget;         /* bytes */

@@ -61,7 +61,7 @@ static int check_bucket(struct bucket *b, bool as_writer, struct dsdn_error *err
     int rc = check_spool(b, error);
     if (rc) return rc;
     if (b->settings.deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has been deleted");
-    if (!as_writer) return DSDN_OK;
+    if (!as_writer || (b->space->options.is_guest && space_names_other_writer(b->space, &b->settings))) return DSDN_OK;
     rc = bucket_check_writer(b, error);
     return rc ? rc : tails_check_recovered(b, error);
 }

@@ -18,10 +18,16 @@ void dsdn_answer_head(const struct dsdn_answer *a, uint8_t out[DSDN_ANSWER_HEAD]
     if (log_len) memcpy(out + 24, a->log.bytes, log_len);
 }
 
+void dsdn_answer_output_hash(const struct dsdn_answer *a, uint8_t hash[32])
+{
+    struct dsdn_wasm_extent output = {.len = a->output.len};
+    dsdn_wasm_area_root(a->output.bytes, a->output.len, output.root);
+    dsdn_wasm_output_hash(a->status, a->code, &output, hash);
+}
+
 int dsdn_answer_read(const uint8_t *bytes, size_t len, const uint8_t *output_hash, struct dsdn_answer *a,
                      struct dsdn_error *error)
 {
-    struct dsdn_wasm_extent output = {.len = 0};
     uint8_t hash[32];
     uint32_t log_len = len < DSDN_ANSWER_HEAD ? UINT32_MAX : dsdn_load32(bytes + 12);
     if (log_len > DSDN_ANSWER_LOG)
@@ -31,9 +37,7 @@ int dsdn_answer_read(const uint8_t *bytes, size_t len, const uint8_t *output_has
                               .store_len = dsdn_load64(bytes + 16),
                               .log = {bytes + 24, log_len},
                               .output = {bytes + DSDN_ANSWER_HEAD, len - DSDN_ANSWER_HEAD}};
-    output.len = a->output.len;
-    dsdn_wasm_area_root(a->output.bytes, a->output.len, output.root);
-    dsdn_wasm_output_hash(a->status, a->code, &output, hash);
+    dsdn_answer_output_hash(a, hash);
     return dsdn_equal32(hash, output_hash)
                ? DSDN_OK
                : dsdn_fail(error, DSDN_E_PROOF, "the node's result does not match its commitment");

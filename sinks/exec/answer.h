@@ -47,6 +47,9 @@ struct dsdn_answer {
 /* dsdn_answer_head writes the first DSDN_ANSWER_HEAD bytes; OUTPUT comes behind them. */
 void dsdn_answer_head(const struct dsdn_answer *answer, uint8_t out[DSDN_ANSWER_HEAD]);
 
+/* dsdn_answer_output_hash is the hash to which a node with this answer commits. */
+void dsdn_answer_output_hash(const struct dsdn_answer *answer, uint8_t hash[32]);
+
 /* dsdn_answer_read reads an answer; its views point into the bytes.  MALFORMED: it is none; PROOF: it is not
  * the result with this output_hash (32 bytes). */
 int dsdn_answer_read(const uint8_t *bytes, size_t len, const uint8_t *output_hash, struct dsdn_answer *answer,

@@ -5,6 +5,9 @@
  *     fetching   the module, unless the site's last one is still in memory and current
  *     running    on the job pool, within limits on steps, processor time and output
  *
+ * Each run gets a fresh seed and the true time, which no visitor can choose.  The response names both, so that the visitor can ask for
+ * the run's input and repeat it; the gateway stores nothing for that.
+ *
  * Neither owners nor visitors are trusted.  Handlers never run on the loop, so they delay no other request.  One thread, except for the jobs. */
 #ifndef DSDN_SINKS_HANDLER_HANDLERS_H
 #define DSDN_SINKS_HANDLER_HANDLERS_H
@@ -20,7 +23,9 @@ struct handlers_options {
     struct sites *sites; /* whose `more` is serve_more */
     struct workers *jobs;
     uint32_t rate; /* runs in a minute for each address; 0: nothing is counted by address */
-    uint64_t seed; /* random */
+    uint64_t seed; /* random, for the rate limit */
+    const char *run_seed; /* for tests: the seed of every run, and where its clock starts.  NULL and 0: a fresh seed, and the true time */
+    uint64_t run_start_s;
     void (*line)(void *self, const char *line); /* gets what the logbooks get; may be NULL */
     void *self;
 };

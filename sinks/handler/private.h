@@ -52,6 +52,8 @@ struct call {
 
     struct cgi_environment environment;
     struct dsdn_view body; /* a copy, which it owns */
+    struct dsdn_wasi_call input; /* points into this call */
+    char seed[DSDN_WASI_FRESH_SEED_LEN + 1];
     uint64_t cpu_end_ms;
     struct dsdn_wasi_result result;
     struct dsdn_error failure;

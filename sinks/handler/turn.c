@@ -1,15 +1,15 @@
 /* turn.c: one run of a handler, and the response. */
 #include "sinks/handler/private.h"
 
+#include "net/clock.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
-static struct dsdn_wasi_call wasi_call(const struct call *c)
-{
-    return (struct dsdn_wasi_call){.name = "handler", .environment = c->environment.variables, .environment_cnt = c->environment.cnt, .input = c->body};
-}
+#define SEED_HEADER "DSDN-Seed"
+#define TIME_HEADER "DSDN-Time"
 
 static void refuse(struct dsdn_request *r, const struct dsdn_error *why)
 {
@@ -26,8 +26,27 @@ bool turn_prepare(struct call *c)
     c->body = (struct dsdn_view){body && r->body_len ? memcpy(body, r->body, r->body_len) : body, r->body_len};
     int rc = head && body ? cgi_environment_make(head, c->path + strlen(CGI_PREFIX) - 1, r->body_len, &c->environment, &why)
                           : dsdn_fail(&why, DSDN_E_NO_MEMORY, "no memory for another request");
+    c->input = (struct dsdn_wasi_call){.name = "handler",
+                                       .environment = c->environment.variables,
+                                       .environment_cnt = c->environment.cnt,
+                                       .input = c->body,
+                                       .seed = c->handlers->options.run_seed,
+                                       .start_s = c->handlers->options.run_start_s};
+    if (!rc) rc = dsdn_wasi_call_refresh(&c->input, clock_time(), c->seed, &why);
     if (rc) refuse(r, &why);
     return !rc;
+}
+
+/* Takes the seed and the time of an earlier response from the request.  False: it has answered instead. */
+static bool recall_start(struct call *c)
+{
+    const char *seed = dsdn_request_header(c->request, SEED_HEADER), *time = dsdn_request_header(c->request, TIME_HEADER);
+    if (seed) c->input.seed = seed;
+    if (!time) return true;
+    c->input.start_s = time[strspn(time, "0123456789")] ? 0 : strtoull(time, NULL, 10);
+    if (c->input.start_s && c->input.start_s <= DSDN_WASI_START_S_MAX) return true;
+    dsdn_answer_error(c->request, 400, "USAGE", TIME_HEADER " must be that of a response, in seconds since 1970");
+    return false;
 }
 
 void turn_show_input(struct call *c)
@@ -35,9 +54,8 @@ void turn_show_input(struct call *c)
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint8_t *input = NULL;
     size_t len;
-    if (!turn_prepare(c)) return;
-    const struct dsdn_wasi_call call = wasi_call(c);
-    if (dsdn_wasi_envelope(&call, &input, &len, &why)) {
+    if (!turn_prepare(c) || !recall_start(c)) return;
+    if (dsdn_wasi_envelope(&c->input, &input, &len, &why)) {
         refuse(c->request, &why);
         return;
     }
@@ -68,7 +86,6 @@ void turn_run(struct work_item *job)
 {
     struct call *c = (struct call *)job;
     struct app *app = c->app;
-    const struct dsdn_wasi_call call = wasi_call(c);
     if (!app->program && (!app->refusal.code || app->refusal.code == DSDN_E_NO_MEMORY))
         (void)dsdn_wasm_load_small(app->module, app->module_len, &app->program, &app->refusal);
     if (!app->program) {
@@ -76,7 +93,7 @@ void turn_run(struct work_item *job)
         return;
     }
     c->cpu_end_ms = cpu_ms() + HANDLER_CPU_MS;
-    if (dsdn_wasi_run_checked(app->program, &call, HANDLER_STEPS, check_limits, c, &c->result, &c->failure)) return;
+    if (dsdn_wasi_run_checked(app->program, &c->input, HANDLER_STEPS, check_limits, c, &c->result, &c->failure)) return;
     if (c->result.failure.code)
         c->failure = c->result.failure;
     else if (c->result.exit_code)
@@ -120,6 +137,15 @@ static void add_hash(struct dsdn_request *r, const char *name, const uint8_t has
     if (!dsdn_zero32(hash)) dsdn_answer_header(r, name, hex);
 }
 
+/* A seed that an option has fixed can be any text, and the user knows it. */
+static void add_start(const struct call *c)
+{
+    char time[24];
+    (void)snprintf(time, sizeof time, "%" PRIu64, c->input.start_s);
+    if (c->input.seed == c->seed) dsdn_answer_header(c->request, SEED_HEADER, c->seed);
+    dsdn_answer_header(c->request, TIME_HEADER, time);
+}
+
 void turn_finish(struct call *c)
 {
     struct dsdn_request *r = c->request;
@@ -131,6 +157,7 @@ void turn_finish(struct call *c)
     if (!r) return;
     if (c->app->program) add_hash(r, "DSDN-Program", dsdn_wasm_program_id(c->app->program));
     add_hash(r, "DSDN-Input", c->result.input_hash);
+    if (!dsdn_zero32(c->result.input_hash)) add_start(c);
     dsdn_answer_header(r, "X-Content-Type-Options", "nosniff");
     if (failed) {
         dsdn_answer_header(r, "Cache-Control", "no-store");

@@ -104,8 +104,14 @@ void dsdn_layer_cache_unpin(struct dsdn_cached *e, uint64_t time_ms)
     if (e->state == DSDN_CACHED_FALSE) return;
     if (is_complete(e) && !dsdn_layer_is_private(&e->layer))
         (void)utimensat(AT_FDCWD, e->file, (const struct timespec[]){used, used}, 0);
-    else
+    else if (!is_complete(e) || dsdn_zero32(e->contract))
         e->state = DSDN_CACHED_OBSOLETE;
+}
+
+void dsdn_layer_cache_end_contract(struct dsdn_cached *e)
+{
+    memset(e->contract, 0, 32);
+    if (!e->pins && is_complete(e) && dsdn_layer_is_private(&e->layer)) e->state = DSDN_CACHED_OBSOLETE;
 }
 
 /* ---- eviction ---- */

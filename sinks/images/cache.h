@@ -3,7 +3,8 @@
  *
  *     HASH.SIZE.RANDOM    a public layer or a machine; its modification time is its last use
  *     tmp.RANDOM/layer    a private layer
- *     tmp.RANDOM/tree     the extracted copy of either
+ *     tmp.RANDOM/tree     the extracted copy of either, or the files of a listing
+ *     tmp.RANDOM/image    the files of a listing, for a virtual machine
  *
  * Nothing is synced.  Instead only public files survive a restart, and are hashed again before their next
  * use. */
@@ -32,6 +33,7 @@ struct dsdn_cached {
     uint64_t used_ms;                /* since 1970 */
     uint64_t file_bytes, tree_bytes; /* on disk, or reserved for it */
     char file[DSDN_CACHE_PATH_CAP], scratch[DSDN_CACHE_PATH_CAP], tree[DSDN_CACHE_PATH_CAP];
+    uint8_t contract[32]; /* whose slot keeps it; zeros: none */
     void *user;
 };
 
@@ -45,8 +47,10 @@ int dsdn_layer_cache_open(struct dsdn_layer_cache *cache, const char *dir, struc
 
 /* Pins the entry for a layer, which is added if there is none.  NULL without memory. */
 struct dsdn_cached *dsdn_layer_cache_pin(struct dsdn_layer_cache *cache, const struct dsdn_layer *layer);
-/* A private or incomplete layer becomes obsolete with its last pin. */
+/* An incomplete layer becomes obsolete with its last pin, and so does a private one that no slot keeps. */
 void dsdn_layer_cache_unpin(struct dsdn_cached *entry, uint64_t time_ms);
+/* The contract that has kept it has ended. */
+void dsdn_layer_cache_end_contract(struct dsdn_cached *entry);
 
 uint64_t dsdn_layer_cache_bytes(const struct dsdn_layer_cache *cache);
 

@@ -5,7 +5,7 @@
 
 #include "sinks/images/layer.h"
 
-#define DSDN_IMAGE_LAYERS_MAX   4u
+#define DSDN_IMAGE_LAYERS_MAX   8u
 #define DSDN_IMAGE_STRINGS_MAX  256u         /* in each list */
 #define DSDN_IMAGE_MANIFEST_MAX (128u << 10) /* bytes */
 

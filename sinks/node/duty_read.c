@@ -55,6 +55,17 @@ static bool runs(const struct dsdn_row_workload *w, const uint8_t node[32])
            (dsdn_equal32(w->node, node) || dsdn_equal32(w->awaited1, node) || dsdn_equal32(w->awaited2, node));
 }
 
+bool dsdn_read_is_for_run(const struct dsdn_state *s, const uint8_t reader[32], const uint8_t submitter[32])
+{
+    const struct dsdn_table *workloads = &s->tables[dsdn_TABLE_workload];
+    if (dsdn_worker_find(s, reader) == DSDN_NO_ROW) return false;
+    for (uint32_t row = 0; row < workloads->row_end; row++) {
+        const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+        if (dsdn_table_live(workloads, row) && runs(w, reader) && dsdn_equal32(w->submitter, submitter)) return true;
+    }
+    return false;
+}
+
 const uint8_t *dsdn_read_customer(const struct dsdn_state *s, const uint8_t reader[32], uint32_t chunk)
 {
     const struct dsdn_table *workloads = &s->tables[dsdn_TABLE_workload];

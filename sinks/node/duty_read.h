@@ -16,4 +16,7 @@ bool dsdn_read_is_repair(const struct dsdn_state *s, uint32_t node, uint32_t chu
  * runs, if the chunk and the workload's manifest have the same owner. */
 const uint8_t *dsdn_read_customer(const struct dsdn_state *s, const uint8_t reader[32], uint32_t chunk);
 
+/* Whether the reader is a node that runs an image for this account now. */
+bool dsdn_read_is_for_run(const struct dsdn_state *s, const uint8_t reader[32], const uint8_t submitter[32]);
+
 #endif

@@ -72,8 +72,9 @@ bool node_further_put(const struct dsdn_node *n, const struct errand *e, struct 
         node_put(saying, dsdn_EVENT_workload_failed, &(struct dsdn_ev_workload_failed){e->workload, e->result.failed});
     if (e->result.failed) return e->drawn;
     dsdn_work_seal(n->options.key->public_key, e->workload, &found, sealed);
+    const uint64_t cpu_ns = dsdn_zero32(found.trace_root) ? found.instructions : 0; /* a count stays sealed */
     node_put(saying, dsdn_EVENT_redundant_result_posted,
-             &(struct dsdn_ev_redundant_result_posted){e->workload, sealed});
+             &(struct dsdn_ev_redundant_result_posted){e->workload, sealed, cpu_ns});
     return true;
 }
 

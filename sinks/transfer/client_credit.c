@@ -18,6 +18,13 @@ void dsdn_client_vouch(struct dsdn_client *c, const struct dsdn_sign_key *accoun
     for (uint32_t i = 0; i < c->peer_cnt; i++) c->peers[i].credit_ms = 0;
 }
 
+void dsdn_client_name_customer(struct dsdn_client *c, const uint8_t account[32])
+{
+    memcpy(c->voucher.account, account, 32);
+    memcpy(c->voucher.signature, dsdn_customer_mark, sizeof dsdn_customer_mark);
+    c->has_vouched = true;
+}
+
 void dsdn_client_credit_if_due(struct dsdn_client *c, uint32_t peer)
 {
     struct peer *p = &c->peers[peer];

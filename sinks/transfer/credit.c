@@ -5,6 +5,12 @@
 #include "statemachine/clock.h"
 
 const uint8_t dsdn_read_memo[32] = "download";
+const uint8_t dsdn_customer_mark[64] = "customer";
+
+bool dsdn_is_customer_mark(const uint8_t signature[64])
+{
+    return memcmp(signature, dsdn_customer_mark, sizeof dsdn_customer_mark) == 0;
+}
 
 uint64_t dsdn_read_price(const struct dsdn_state *s)
 {

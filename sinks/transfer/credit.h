@@ -32,6 +32,10 @@ void dsdn_voucher_sign(const uint8_t genesis[32], const struct dsdn_sign_key *ac
 bool dsdn_voucher_valid(const uint8_t genesis[32], const uint8_t account[32], const uint8_t reader[32],
                         const uint8_t signature[64]);
 
+/* In place of a signature: a computing node says that it reads for this account's run.  Only the log can confirm that. */
+extern const uint8_t dsdn_customer_mark[64];
+bool dsdn_is_customer_mark(const uint8_t signature[64]);
+
 /* ---- client_credit.c ---- */
 
 /* The callbacks must not call the client. */
@@ -45,6 +49,8 @@ void dsdn_client_meter(struct dsdn_client *client, struct dsdn_meter meter);
 
 /* From now on the client tells the nodes that it reads from that `account` pays; NULL: that nobody does. */
 void dsdn_client_vouch(struct dsdn_client *client, const struct dsdn_sign_key *account);
+/* The same for a computing node and its customer. */
+void dsdn_client_name_customer(struct dsdn_client *client, const uint8_t account[32]);
 /* Asks a node for the credit of that account, without reading from it.  The answer goes to the meter. */
 void dsdn_client_ask_credit(struct dsdn_client *client, const uint8_t node[32]);
 

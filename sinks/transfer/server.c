@@ -355,9 +355,10 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *s, const struct dsdn_job *job, 
     } else if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_HOLD) {
         status = job->held ? DSDN_STATUS_OK : DSDN_STATUS_NOT_HELD;
     } else if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_CREDIT) {
-        if (!dsdn_voucher_valid(s->genesis, job->ask.peer, job->peer.id, job->ask.signature))
+        const bool names_customer = dsdn_is_customer_mark(job->ask.signature);
+        if (!names_customer && !dsdn_voucher_valid(s->genesis, job->ask.peer, job->peer.id, job->ask.signature))
             status = DSDN_STATUS_FORGED;
-        w.reply.credit = job->credit;
+        w.reply.credit = names_customer ? 0 : job->credit;
     } else if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_TAIL) {
         if (!job->tail.is_answered) status = DSDN_STATUS_BAD_FRAME;
         w.reply.tail = job->tail.answer;

@@ -18,7 +18,7 @@
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/deploy/deploy.h"
+#include "client/deploy/run.h"
 #include "client/files/manifest.h"
 #include "client/money/faucet.h"
 #include "client/money/rent.h"
@@ -149,7 +149,7 @@ INSTEAD(int, client_run_on_terms,
           o->seconds, o->processes, o->memory_mb, o->nodes, o->copies, o->days, (int)o->max_fee);
     TRACE("variables=%zu folders=%zu data=%s seed=%s time=%d reserve=%zu", o->environment_cnt, o->folder_cnt,
           or_dash(o->data), or_dash(o->seed), (int)o->start_s, o->reserve_mb);
-    TRACE("auction=%d contract=%s model=%s", t->auction, or_dash(t->contract), or_dash(t->model));
+    TRACE("auction=%d contract=%s model=%s public=%d", t->auction, or_dash(t->contract), or_dash(t->model), o->is_public);
     memset(workload, scripted("UNSENT") ? 0 : 0x11, 32);
     return scripted_result(why);
 }
@@ -216,20 +216,24 @@ INSTEAD(int, deploy_rollback,
     return scripted_result(why);
 }
 
-INSTEAD(int, deploy_exec,
-        (struct dsdn * a, const struct deploy_options *o, const char *const *arguments, uint32_t cnt,
-         const char *input, struct deploy_run *run, ERROR))
+INSTEAD(int, deploy_exec, (struct dsdn * a, const struct deploy_options *o, struct deploy_run *run, ERROR))
 {
+    const struct dsdn_run_options *given = &o->running->request.run;
+    const int32_t code = (int32_t)scripted("EXIT");
+    struct work_result *r = calloc(1, sizeof *r);
     (void)a;
-    TRACE("exec %s arguments=%u first=%s input=%s", o->name, cnt, cnt ? *arguments : "-", or_dash(input));
-    *run = (struct deploy_run){.output = (uint8_t *)strdup("answer\n"),
-                               .output_len = 7,
-                               .log = (uint8_t *)strdup("remark\n"),
-                               .log_len = 7,
-                               .exit_code = (int32_t)scripted("EXIT"),
-                               .workload = {0xcd},
-                               .failure = DSDN_ERROR_INIT};
-    if (run->exit_code) dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "trapped");
+    TRACE("exec %s arguments=%zu first=%s input=%s", o->name, given->argument_cnt,
+          given->argument_cnt ? *given->arguments : "-", or_dash(given->input));
+    TRACE("memory=%u mode=%d private=%d", given->memory_mb, o->running->request.mode, o->privacy != NULL);
+    r->result = (struct dsdn_result){.output = (const uint8_t *)"answer\n",
+                                     .output_len = 7,
+                                     .log = (const uint8_t *)"remark\n",
+                                     .log_len = 7,
+                                     .exited = code >= 0,
+                                     .exit_code = (uint32_t)code,
+                                     .failure = DSDN_ERROR_INIT};
+    if (code) dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE, "trapped");
+    *run = (struct deploy_run){.workload = {0xcd}, .result = &r->result};
     return scripted_result(why);
 }
 
@@ -368,30 +372,38 @@ static void each_node_command_takes_its_own_options(void **unused)
 static void workloads_get_their_options_and_pass_on_their_status(void **unused)
 {
     static const struct command_line lines[] = {
-        {"run p x y --input i --store s --store-after -", 0,
+        {"run p x y --input i --store s --store-after - --public", 0,
          "run p arguments=2 first=x input=i store=s wanted=1|with_store=1|workload "
          "1{64}|remark\nanswer\nkept"},
-        {"run p -q --steps 4 --seconds 5 --processes 6 --memory 9 --nodes 2 --copies 7 --days 8 --fee 1", 0,
+        {"run p -q --steps 4 --seconds 5 --processes 6 --memory 9 --nodes 2 --copies 7 --days 8 --fee 1 --public", 0,
          "steps=4 seconds=5 processes=6 memory=9 nodes=2 copies=7 days=8 fee=100000000|with_store=0|!remark"},
-        {"run p --no-wait --env A=1 --env B=2 --dir d --data e --seed s --time 3 --reserve 4 --contract c", 0,
+        {"run p --no-wait --env A=1 --env B=2 --dir d --data e --seed s --time 3 --reserve 4 --contract c --public", 0,
          "variables=2 folders=1 data=e seed=s time=3 reserve=4|auction=0 contract=c|1{64}|!with_store"},
-        {"run --model m --auction x -o out", 0,
+        {"run --model m --auction x -o out --public", 0,
          "run - arguments=1 first=x|auction=1 contract=- model=m|!answer"},
-        {"TRAPS=1 run p", 6, "answer|trapped"},
-        {"STOPPED=1 run p", 5, "`dsdn result 1{64}`"},
-        {"FAILS=INTERRUPTED run p", 5, "`dsdn status 1{64}`"},
-        {"FAILS=INTERRUPTED UNSENT=1 run p", 5, "scripted failure"},
-        {"run p -o d", 1, "not a valid path|!run p"},
-        {"run p --store-after missing/file", 2, "!run p"},
-        {"run p --fee 0", 1, "--fee must be"},
-        {"run p --env A", 1, "--env"},
-        {"run p --env =1", 1, "--env"},
+        {"TRAPS=1 run p --public", 6, "answer|trapped"},
+        {"STOPPED=1 run p --public", 5, "`dsdn result 1{64}`"},
+        {"FAILS=INTERRUPTED run p --public", 5, "`dsdn status 1{64}`"},
+        {"FAILS=INTERRUPTED UNSENT=1 run p --public", 5, "scripted failure"},
+        {"run p -o d --public", 1, "not a valid path|!run p"},
+        {"run p --store-after missing/file --public", 2, "!run p"},
+        {"run p --fee 0 --public", 1, "--fee must be"},
+        {"run p --env A --public", 1, "--env"},
+        {"run p --env =1 --public", 1, "--env"},
         {"run", 1, "needs a PROGRAM"},
+        {"run p -q", 1, "choose who may read this run: --public|--private|--local|!run p"},
+        {"run --model m --auction", 1, "choose who may read|!run -"},
+        {"run p --public --private", 1, "--public and --private contradict|!run p"},
+        {"run p --public --on any", 1, "--public and --on contradict|!run p"},
+        {"run p --public --local", 1, "--public and --local contradict"},
+        {"run --repeat w --public", 1, "--public has no effect"},
+        {"multiply a b", 1, "choose who may read|!--private|!paths="},
+        {"multiply a b --public --local", 1, "contradict"},
         {"run --model m --local", 1, "without --local"},
-        {"FAILS=IO multiply a b c --no-wait --auction --contract c --fee 1 --copies 2 --days 4", 2,
+        {"FAILS=IO multiply a b c --no-wait --auction --contract c --fee 1 --copies 2 --days 4 --public", 2,
          "paths=3 auction=1 contract=c fee=100000000 copies=2 days=4|1{64}"},
-        {"multiply a b", 0, "answer"},
-        {"multiply a b c", 1, "need --no-wait"},
+        {"multiply a b --public", 0, "answer"},
+        {"multiply a b c --public", 1, "need --no-wait"},
         {"multiply a b c --no-wait --local", 1, "--no-wait has no effect"},
         {"FAILS=IO deploy", 2, "deploy . name=- gateway=- space=0 days=0 public=0 asks=0|!Deployed"},
         {"FAILS=IO deploy d --name n --gateway g --space 2 --days 3 --public", 2,
@@ -401,10 +413,15 @@ static void workloads_get_their_options_and_pass_on_their_status(void **unused)
         {"deploy --rollback n", 0, "Restored the deployment of 1970-01-01T00:01:01Z|!Deployed"},
         {"deploy --at s", 1, "--at is for --rollback"},
         {"exec n x y --input i", 0, "exec n arguments=2 first=x input=i|remark\nanswer"},
+        {"exec n --private --fast --memory 900", 0, "memory=900 mode=2 private=1"},
+        {"deploy --public --on any", 0, "public=1"},
+        {"deploy --public --private", 1, "contradict"},
+        {"deploy --no-wait", 1, "a deployment waits"},
+        {"deploy --rollback n --fast", 1, "--fast"},
         {"EXIT=7 exec n -q", 7, "answer|!remark"},
         {"EXIT=256 exec n --json", 255, "\"ok\":true,\"exit_status\":255|\"exit_code\":256"},
         {"EXIT=-1 exec n --json", 6, "\"exit_code\":null|trapped"},
-        {"multiply a b --no-wait", 0, "1{64}|!answer"},
+        {"multiply a b --no-wait --public", 0, "1{64}|!answer"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -543,9 +560,9 @@ static void an_estimate_of_a_program_includes_its_run(void **unused)
         {"LOGS=1 run module --local", 0, "live\n|!remark"},
         {"LOGS=1 run module --local -q", 0, "!live"},
         {"estimate elf x", 1, "are for WASI programs"},
-        {"run cut --key none", 4, ""},
-        {"run module --key none", 2, "none"},
-        {"run --model m --key none", 2, "none"},
+        {"run cut --key none --public", 4, ""},
+        {"run module --key none --public", 2, "none"},
+        {"run --model m --key none --public", 2, "none"},
     };
     (void)unused;
     spew(sub(&rig.home, "module").text, module, sizeof module - 1);
@@ -611,18 +628,26 @@ static void a_terminal_is_asked_and_gets_no_control_characters(void **unused)
         {"TTY=5 STDIN=yes pay CAROL 1", 0, "Sign and send?"},
         {"TTY=5 STDIN=capital pay CAROL 1", 0, ""},
         {"TTY=5 STDIN=a pay CAROL 1", 5, "nothing was signed"},
+        {"STDIN=public run p", 1, "choose who may read|!run p"},
+        {"TTY=5 STDIN=public run p", 0, "Who may read|  private  |run p|public=1"},
+        {"TTY=5 STDIN=yes run p", 5, "nothing was run|!run p"},
+        {"TTY=5 STDIN=local run p --nodes 2", 1, "--nodes has no effect"},
+        {"TTY=5 STDIN=local run --model m", 1, "without --local"},
+        {"TTY=5 STDIN=public multiply a b", 0, "Who may read|!  private  |answer"},
+        {"TTY=5 STDIN=private multiply a b", 5, "nothing was run|!paths="},
+        {"TTY=5 STDIN=local run missing.wasm", 2, "missing.wasm|!run missing"},
         {"TTY=3 STDIN=yes pay CAROL 1", 1, "no terminal"},
         {"TTY=6 STDIN=yes pay CAROL 1", 1, "no terminal"},
         {"LOG_FAILS=IO pay CAROL 1 -y", 2, "!kind=pay"},
-        {"TTY=2 OUTPUT=-\033-\n\nb run p -o -", 0, "!\033|-\n\nb\n|!remark"},
-        {"TTY=2 OUTPUT=-{4096}b\n run p", 0, "-{100}b\n|!b\n\n"},
-        {"OUTPUT=-\033b run p", 0, "\033b|!b\n"},
-        {"FULL=1 run p", 2, "writing standard output"},
-        {"run p --json", 0, "\"output\":\"answer\\n\""},
-        {"run p -o cut --json", 0, "\"output_file\":\"cut\""},
-        {"run p -o a/b", 1, "not a valid path"},
-        {"run p -o /dev/null --data d", 0, "with_store=1|saved d|!answer"},
-        {"UNSAVED=1 TRAPS=1 run p --data d", 2, "answer|not saved"},
+        {"TTY=2 OUTPUT=-\033-\n\nb run p -o - --public", 0, "!\033|-\n\nb\n|!remark"},
+        {"TTY=2 OUTPUT=-{4096}b\n run p --public", 0, "-{100}b\n|!b\n\n"},
+        {"OUTPUT=-\033b run p --public", 0, "\033b|!b\n"},
+        {"FULL=1 run p --public", 2, "writing standard output"},
+        {"run p --json --public", 0, "\"output\":\"answer\\n\""},
+        {"run p -o cut --json --public", 0, "\"output_file\":\"cut\""},
+        {"run p -o a/b --public", 1, "not a valid path"},
+        {"run p -o /dev/null --data d --public", 0, "with_store=1|saved d|!answer"},
+        {"UNSAVED=1 TRAPS=1 run p --data d --public", 2, "answer|not saved"},
         {"TTY=5 node adopt c", 5, "Continue?|!is registered"},
         {"TTY=5 STDIN=a node adopt c", 5, "nothing was signed"},
         {"TTY=5 STDIN=capital node adopt c", 0, "is registered"},
@@ -644,6 +669,9 @@ static void a_terminal_is_asked_and_gets_no_control_characters(void **unused)
     };
     (void)unused;
     spew_private(sub(&rig.home, "yes").text, "y\n");
+    spew_private(sub(&rig.home, "public").text, "public\n");
+    spew_private(sub(&rig.home, "private").text, "private\n");
+    spew_private(sub(&rig.home, "local").text, "local\n");
     spew_private(sub(&rig.home, "capital").text, "Yes\n");
     RUN_LINES(lines, rig.home.text);
 }
@@ -665,12 +693,12 @@ INSTEAD(int, client_product_reject,
 static void a_wrong_product_is_not_printed(void **unused)
 {
     static const struct command_line lines[] = {
-        {"PRODUCT=1 OUTPUT=A{8} multiply a b", 0, "1094795585"},
-        {"PRODUCT=1 OUTPUT=A{8} TRAPS=1 multiply a b", 6, "trapped"},
-        {"PRODUCT=1 OUTPUT=A{8} WRONG=1 multiply a b", 3, "refute=0|!1094795585"},
-        {"PRODUCT=1 WRONG=1 multiply a b --refute", 3, "refute=1"},
-        {"PRODUCT=1 run p --store-after s", 1, "this is a matrix product"},
-        {"PRODUCT=1 run p --data d", 1, "this is a matrix product"},
+        {"PRODUCT=1 OUTPUT=A{8} multiply a b --public", 0, "1094795585"},
+        {"PRODUCT=1 OUTPUT=A{8} TRAPS=1 multiply a b --public", 6, "trapped"},
+        {"PRODUCT=1 OUTPUT=A{8} WRONG=1 multiply a b --public", 3, "refute=0|!1094795585"},
+        {"PRODUCT=1 WRONG=1 multiply a b --refute --public", 3, "refute=1"},
+        {"PRODUCT=1 run p --store-after s --public", 1, "this is a matrix product"},
+        {"PRODUCT=1 run p --data d --public", 1, "this is a matrix product"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -751,12 +779,12 @@ static void results_name_their_keys(void **unused)
         {"STATUS=1 node adopt c --yes", 0, "but not active"},
         {"SUBJECTS=1 exec n --json", 0, "\"workload\":\"cd0{62}\"|subject workload cd0{62}"},
         {"rent --json", 0, "\"owner\":\"<BOB>\"|\"table\":\"lease\""},
-        {"CLAIMED=1 run p --data d", 2, "to release d|!run p"},
-        {"CLAIMED=1 run p --data d -q", 2, "!waiting"},
-        {"FULL=1 OUTPUT=x{9000} run p", 2, "writing standard output"},
+        {"CLAIMED=1 run p --data d --public", 2, "to release d|!run p"},
+        {"CLAIMED=1 run p --data d -q --public", 2, "!waiting"},
+        {"FULL=1 OUTPUT=x{9000} run p --public", 2, "writing standard output"},
         {"FULL=1 exec n", 2, "writing standard output"},
-        {"run p --no-wait --json", 0, "\"workload\":{"},
-        {"multiply a b --no-wait --json", 0, "\"workloads\":[{"},
+        {"run p --no-wait --json --public", 0, "\"workload\":{"},
+        {"multiply a b --no-wait --json --public", 0, "\"workloads\":[{"},
     };
     (void)unused;
     RUN_WITH_KEYS(lines);

@@ -17,6 +17,7 @@
 #include "tests/support/empty_program.h"
 #include "client/money/rent.h"
 #include "client/playground/playground.h"
+#include "client/work/result.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/publish/draft.h"
 
@@ -241,14 +242,18 @@ INSTEAD(int, deploy_project,
     TRACE("gateway=%s", or_dash(o->gateway));
     if (scripted("RENTED")) succeeds(agent_begin(a, AGENT_READS, why));
     *d = deployment_of(dir);
-    if (!d->spec.site)
-        *run = (struct deploy_run){.output = (uint8_t *)strdup("answer\n"),
-                                   .output_len = 7,
-                                   .log = (uint8_t *)strdup("note\n"),
-                                   .log_len = 5,
-                                   .ended = true,
-                                   .steps = 6};
-    return run->failure.code = scripted_result(why);
+    const int rc = scripted_result(why);
+    struct work_result *r = d->spec.site ? NULL : calloc(1, sizeof *r);
+    if (!r) return rc;
+    r->result = (struct dsdn_result){.output = (const uint8_t *)"answer\n",
+                                     .output_len = 7,
+                                     .log = (const uint8_t *)"note\n",
+                                     .log_len = 5,
+                                     .exited = true,
+                                     .steps = 6,
+                                     .failure = {.code = rc}};
+    run->result = &r->result;
+    return rc;
 }
 
 INSTEAD(int, deploy_find, (struct dsdn * a, const struct deploy_options *o, struct deployment *d, ERROR))
@@ -304,12 +309,13 @@ INSTEAD(int, deploy_tail_next, (struct deploy_tail * tail, uint8_t **log, size_t
 }
 
 INSTEAD(int, deploy_serve,
-        (struct dsdn * a, const struct deploy_options *o, uint16_t port, void (*ready)(void *, const char *),
-         ERROR))
+        (struct dsdn * a, const struct deploy_options *o, const struct deploy_serving *how,
+         void (*ready)(void *, const char *), ERROR))
 {
     (void)a;
     ready(o->self, "address");
-    TRACE("serving %s port=%u space=%u", o->name, port, o->space);
+    TRACE("serving %s port=%u space=%u", o->name, how->port, o->space);
+    if (how->seed) TRACE("seed=%s time=%u", how->seed, (unsigned)how->start_s);
     return scripted_result(why);
 }
 
@@ -324,7 +330,7 @@ static void deployments_are_reported(void **unused)
          "\"outcome\""},
         {"FAILS=INCOMPLETE deploy job", 6, "note\nanswer|!Deployed"},
         {"FAILS=INCOMPLETE deploy job --json", 6,
-         "\"sent_bytes\":5,\"exit_code\":0,\"steps\":6,\"log\":\"note\\n\",\"output\":\"answer\\n\""},
+         "\"sent_bytes\":5,|\"exit_code\":0,\"steps\":6,|\"log\":\"note\\n\",|\"output\":\"answer\\n\""},
         {"status", 0,
          "batch   private 1970-01-02T12:00:00Z|no result, workload cd0{14}\n|dsdn open "
          "private\n|http://site.invalid/\n"},
@@ -341,6 +347,7 @@ static void deployments_are_reported(void **unused)
         {"TAIL=aalam logs site -f", 5,
          "again\nnew\nwarning: the gateway|!again\nwarning: the gateway|has them\nnew|!stored"},
         {"TAIL=lel logs site -f --json", 5, "{\"log\":\"new\\n\"}\n{\"log\":\"new\\n\"}|!may be missing"},
+        {"open site --seed s --time 5", 0, "seed=s time=5"},
         {"open site --port 7 --space 2 --json", 0, "\"url\":\"address\"|}\nserving site port=7 space=2"},
         {"why 1{64}", 2, "no object, workload"},
         {"why x", 2, "no file x"},

@@ -283,6 +283,29 @@ static void a_run_that_is_repeated_on_its_way_is_the_same_workload(void **unused
     assert_int_equal(rig_state()->tables[dsdn_TABLE_workload].live_cnt, 2);
 }
 
+static void a_repeated_wasi_run_is_the_same_workload_although_its_seed_is_new(void **unused)
+{
+    static const char command[] = "\0asm\1\0\0\0\1\4\1\x60\0\0\3\2\1\0\5\3\1\0\1\7\23\2\6memory\2\0\6_start\0\0\12\4\1\2\0\x0b";
+    uint8_t first[32];
+    (void)unused;
+    fund_work_account();
+    rent_workers(&chain);
+    dsdn_set_timeout(rig.client, 1);
+    rig.stalled = true;
+    fails(INCOMPLETE, "not in the log yet", run(PROGRAM(command, .input_bytes = "a", .input_len = 1)));
+    memcpy(first, key, 32);
+    chain.time_ms += SECOND_MS;
+    fails(INCOMPLETE, "not in the log yet", run(PROGRAM(command, .input_bytes = "a", .input_len = 1)));
+    assert_memory_equal(key, first, 32);
+    fails(INCOMPLETE, "not in the log yet", run(PROGRAM(command, .input_bytes = "b", .input_len = 1)));
+    assert_memory_not_equal(key, first, 32);
+    fails(INCOMPLETE, "not in the log yet", run(PROGRAM(command, .input_bytes = "a", .input_len = 1, .seed = "s")));
+    assert_memory_not_equal(key, first, 32);
+    assert_int_equal(unlink(sub(&rig.home, "run-mark").text), 0); /* as on another machine with this key */
+    fails(INCOMPLETE, "not in the log yet", run(PROGRAM(command, .input_bytes = "a", .input_len = 1)));
+    assert_memory_not_equal(key, first, 32);
+}
+
 static void a_pending_run_does_not_stand_in_for_one_with_other_pricing(void **unused)
 {
     uint8_t first[32];
@@ -539,7 +562,7 @@ static void a_result_is_checked_against_the_log(void **unused)
     uint8_t output_hash[32], store_hash[32], store_key[32];
     (void)unused;
     rent_workers(&chain);
-    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    succeeds(run_on((struct work_terms){.keeps_steps = true}, PROGRAM(succeeding, .nodes = 1)));
     fails(INCOMPLETE, "no result yet: waiting for a node", get_result(false));
     assert_described("\"state\":\"queued\",\"kind\":\"wasm\",\"pricing\":\"tariff\",\"submitter\":\"",
                      rig_key(BOB));
@@ -577,6 +600,106 @@ static void a_result_is_checked_against_the_log(void **unused)
     fails(PROOF, "does not match its commitment", get_result(false));
     nodes.unreachable = worker();
     fails(IO, "unreachable", get_result(false));
+}
+
+/* Its node commits to an exit code, an output and a store, and serves them. */
+static void answer_with(uint32_t code, const char *output, const char *store)
+{
+    static uint8_t bytes[DSDN_ANSWER_HEAD + 16];
+    const struct dsdn_answer answer = {DSDN_WASM_RETURNED, code, strlen(store), {NULL, 0}, {(const uint8_t *)output, strlen(output)}};
+    uint8_t output_hash[32], store_hash[32];
+    dsdn_answer_head(&answer, bytes);
+    memcpy(bytes + DSDN_ANSWER_HEAD, output, answer.output.len);
+    dsdn_answer_output_hash(&answer, output_hash);
+    dsdn_workload_hash((struct dsdn_view){(const uint8_t *)store, answer.store_len}, store_hash);
+    assign();
+    commit((struct dsdn_ev_execution_committed){
+        .output_hash = output_hash, .state_root_after = store_hash, .output_bytes = answer.output.len, .instructions = 3});
+    serve(worker(), key, bytes, DSDN_ANSWER_HEAD + answer.output.len);
+}
+
+static void a_result_must_be_that_of_the_trial(void **unused)
+{
+    static const struct {
+        uint32_t code;
+        const char *output, *store, *refusal;
+    } cases[] = {{0, "", "kept", "another output or ending"},
+                 {7, "more", "kept", "another output or ending"},
+                 {7, "", "lost", "another store"},
+                 {7, "", "kept", NULL}};
+    (void)unused;
+    rent_workers(&chain);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        succeeds(run(PROGRAM(exiting_7, .store_bytes = "kept", .store_len = 4)));
+        assert_true(workload()->replicas <= 1);
+        answer_with(cases[i].code, cases[i].output, cases[i].store);
+        if (!cases[i].refusal) break;
+        fails(PROOF, cases[i].refusal, get_result(false));
+        assert_null(result);
+        assert_described("\"unconfirmed\":true", NULL);
+    }
+    succeeds(get_result(false));
+    assert_true(result->exit_code == 7 && result->failure.code == DSDN_E_INCOMPLETE);
+
+    const struct path trials = sub(&rig.home, "trials"), record = sub(&trials, hex_of(key, 64));
+    assert_int_equal(truncate(record.text, 95), 0);
+    fails(MALFORMED, "it is damaged", get_result(false));
+}
+
+static void a_trial_that_traps_or_uses_up_its_steps_is_compared_too(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    succeeds(run(PROGRAM(trapping, PLAIN)));
+    answer_with(0, "", "");
+    fails(PROOF, "is false", get_result(false));
+    succeeds(run(PROGRAM(looping, .steps = 5000)));
+    answer_with(0, "", "");
+    fails(PROOF, "is false", get_result(false));
+}
+
+static void the_input_in_the_log_selects_one_of_several_trials(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    const struct job_trial later = {.finished = true, .hashes = {.input = {1}}};
+    succeeds(client_trial_record(rig.client->options.home, rig_state(), key, &later, no_error()));
+    answer_with(0, "", "");
+    succeeds(get_result(false));
+
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    succeeds(client_trial_record(rig.client->options.home, rig_state(), key, &later, no_error()));
+    answer_with(1, "", "");
+    fails(PROOF, "is false", get_result(false));
+}
+
+/* Each look at it takes a second, so a trial is over after a few. */
+static bool slow_machine(void *self)
+{
+    (void)self;
+    rig.ticks += SECOND_MS;
+    return false;
+}
+
+static void a_module_whose_trial_does_not_finish_gets_two_nodes(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    dsdn_set_timeout(rig.client, 600);
+    rig.client->options.cancelled = slow_machine;
+    succeeds(run(PROGRAM(looping, PLAIN)));
+    assert_true(workload()->replicas == 2 && workload()->escrow == 2 * WORK_MIN);
+    assert_has(rig.notices, "so two nodes run it");
+    succeeds(run(PROGRAM(looping, .nodes = 1)));
+    assert_true(workload()->replicas <= 1 && workload()->escrow == WORK_MIN);
+    succeeds(run(PROGRAM(looping, .nodes = 3)));
+    assert_int_equal(workload()->replicas, 3);
+    succeeds(run_on((struct work_terms){.auction = true}, PROGRAM(looping, PLAIN)));
+    assert_true(workload()->replicas <= 1);
+    succeeds(run_on((struct work_terms){.keeps_steps = true}, PROGRAM(succeeding, PLAIN)));
+    assert_int_equal(workload()->replicas, 2);
+    assert_int_not_equal(access(sub(&rig.home, "trials").text, F_OK), 0);
 }
 
 /* ---- matrix products ---- */
@@ -686,6 +809,11 @@ int main(void)
         TEST(only_a_waiting_workload_is_cancelled_and_only_by_its_submitter),
         TEST(own_workloads_are_found_by_a_prefix_and_listed_oldest_first),
         TEST(a_result_is_checked_against_the_log),
+        TEST(a_result_must_be_that_of_the_trial),
+        TEST(a_trial_that_traps_or_uses_up_its_steps_is_compared_too),
+        TEST(the_input_in_the_log_selects_one_of_several_trials),
+        TEST(a_module_whose_trial_does_not_finish_gets_two_nodes),
+        TEST(a_repeated_wasi_run_is_the_same_workload_although_its_seed_is_new),
         TEST(equal_factors_are_stored_once_and_each_product_is_a_workload),
         TEST(a_product_comes_from_a_keeper_if_the_worker_serves_another),
         TEST(a_wrong_product_is_refuted_only_on_request),

@@ -2,13 +2,14 @@
    --wrap=client_space_turn --wrap=client_space_progress --wrap=client_space_flush --wrap=client_space_fund
    --wrap=remote_calls --wrap=agent_now --wrap=clock_ticks --wrap=client_quote_placement
    --wrap=space_requests_ask --wrap=agent_begin --wrap=agent_end --wrap=agent_turn --wrap=follower_state
-   --wrap=client_job_taken --wrap=client_run_workload --wrap=dsdn_run_local --wrap=dsdn_get_result
+   --wrap=client_job_taken --wrap=client_run_on_terms --wrap=dsdn_run_local --wrap=dsdn_get_result
    --wrap=dsdn_free_result --wrap=client_workloads_find --wrap=clock_time --wrap=clock_sleep
    --wrap=dsdn_http_start --wrap=dsdn_http_done --wrap=dsdn_carry_fd --wrap=dsdn_client_due */
 /* The runs, logs and local server of a deployment (docs/reference/deploy.md).  Results and the gateway's
  * responses are scripted. */
 #include "tests/support/client_space_rig.h"
 
+#include "client/deploy/run.h"
 #include "client/deploy/store.h"
 #include "client/work/job.h"
 #include "client/work/workloads.h"
@@ -79,16 +80,18 @@ static void note_run(const char *how, const struct dsdn_run_options *o)
                    o->input_bytes ? (const char *)o->input_bytes : "", o->input ? o->input : "",
                    o->argument_cnt);
     (void)snprintf(nodes.folder, sizeof nodes.folder, "%s", o->folder_cnt ? *o->folders : "");
+    nodes.folder[strcspn(nodes.folder, ":")] = 0;
     assert_memory_equal(o->program_bytes, "\0asm", 4);
     if (nodes.meanwhile) nodes.meanwhile();
 }
 
-INSTEAD(int, client_run_workload,
-        (struct dsdn * a, const struct dsdn_run_options *o, bool with_trial, uint8_t workload[32], ERROR))
+INSTEAD(int, client_run_on_terms,
+        (struct dsdn * a, const struct dsdn_run_options *o, const struct work_terms *terms, uint8_t workload[32], ERROR))
 {
     (void)why;
     assert_int_equal(a->depth, 0);
-    note_run(with_trial ? "sized" : "heavy", o);
+    assert_true(o->is_public && !terms->privacy);
+    note_run(terms->keeps_steps ? "heavy" : "sized", o);
     memset(workload, 7, 32);
     return nodes.workload_rc;
 }
@@ -164,7 +167,9 @@ static int deploy(const char *intent)
 static int exec(const char *input)
 {
     deploy_run_free(&run);
-    return deploy_exec(&w.client, &w.options, (const char *[]){"x", "y"}, 2, input, &run, &rig.error);
+    struct deploy_options options = w.options;
+    options.running = &(struct deploy_running){.request.run = {.arguments = (const char *[]){"x", "y"}, .argument_cnt = 2, .input = input}};
+    return deploy_exec(&w.client, &options, &run, &rig.error);
 }
 
 #define assert_has(text, part) assert_string_equal(strstr(text, part) ? (part) : (text), part)
@@ -190,7 +195,7 @@ static void the_intent_decides_how_a_program_runs(void **state)
         unsigned warnings;
     } cases[] = {{"here", "type: batch", "local here.wasm steps=10000000000", false, 0},
                  {"test", "{type: batch, visibility: public}",
-                  "sized test.wasm steps=10000000000 nodes=1 copies=3 days=0", true, 0},
+                  "sized test.wasm steps=10000000000 nodes=0 copies=3 days=0", true, 0},
                  {"test", "{type: ai, visibility: public}", "heavy test.wasm steps=17179869184", false, 1},
                  {"test", "{type: ai, visibility: public, priority: high}", "nodes=1 copies=4", true, 1}};
     (void)state;
@@ -229,7 +234,7 @@ static void only_low_priority_waits_for_a_processor(void **state)
     RIG_OK(exec(NULL));
     w.options.name = "first";
     assert_int_equal(deploy("{type: batch, priority: low}"), DSDN_E_INCOMPLETE);
-    assert_true(!run.ended && run.exit_code == -1);
+    assert_null(run.result);
     expect_log(DSDN_E_INCOMPLETE, "no result");
     nodes.worker.memory_mb = 255; /* no node fits, which the submission reports */
     nodes.workload_rc = DSDN_E_IO;
@@ -248,27 +253,37 @@ static void a_failed_run_is_recorded(void **state)
 {
     static const struct {
         bool exited;
-        int code, exit_code;
-        uint64_t steps;
-        const char *ending;
-    } cases[] = {{true, DSDN_E_INCOMPLETE, 3, 10000000000, "a?b"},
-                 {true, DSDN_E_PROOF, -1, 1, "a?b"},
-                 {false, DSDN_E_PROOF, -1, 10000000000, "a?b"},
-                 {false, DSDN_E_INCOMPLETE, -1, 9999999999, "a?b"},
-                 {false, DSDN_E_INCOMPLETE, -1, 10000000000, "type batch allows 10000000000"}};
+        int code;
+    } cases[] = {{true, DSDN_E_INCOMPLETE}, {true, DSDN_E_PROOF}, {false, DSDN_E_PROOF}, {false, DSDN_E_INCOMPLETE}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         nodes.result = (struct dsdn_result){.exited = cases[i].exited,
                                             .exit_code = 3,
-                                            .steps = cases[i].steps,
                                             .failure = {.code = cases[i].code, .message = "a\033b"}};
         assert_int_equal(deploy("type: batch"), cases[i].code);
-        assert_true(run.ended && run.exit_code == cases[i].exit_code && run.steps == cases[i].steps);
-        assert_has(w.d.ending, cases[i].ending);
+        assert_ptr_equal(run.result, &nodes.result);
+        assert_has(w.d.ending, "a?b");
     }
     RIG_OK(deploy_find(&w.client, &w.options, &w.d, &rig.error));
     assert_int_equal(w.d.outcome, DEPLOY_FAILED);
     RIG_OK(exec(NULL));
+}
+
+static void a_module_that_traps_in_its_trial_is_not_uploaded(void **state)
+{
+    static const uint8_t trapping[] = "\0asm\1\0\0\0\1\5\1\x60\0\1\x7f\3\2\1\0\7\14\1\10dsdn_run\0\0\12\5\1\3\0\0\13";
+    (void)state;
+    spew("p/handler.wasm", trapping, sizeof trapping - 1);
+    nodes.result = (struct dsdn_result){.failure = {.code = DSDN_E_INCOMPLETE, .message = "trapped"}};
+    w.options.is_public = true;
+    assert_int_equal(deploy("type: batch"), DSDN_E_INCOMPLETE);
+    assert_true(run.result && !w.d.time_ms);
+    assert_string_equal(nodes.stages, "B");
+    assert_int_equal(deploy_find(&w.client, &w.options, &w.d, &rig.error), DSDN_E_NOT_FOUND);
+    w.options.force = true;
+    assert_int_equal(deploy("type: batch"), DSDN_E_INCOMPLETE);
+    RIG_OK(deploy_find(&w.client, &w.options, &w.d, &rig.error));
+    assert_true(w.d.outcome == DEPLOY_FAILED && dsdn_zero32(w.d.workload));
 }
 
 static void check_input_folder(void)
@@ -304,7 +319,7 @@ static void deploy_a_site(void)
 {
     struct deployment d;
     put("p/dsdn.yaml", "type: static");
-    RIG_OK(deploy_project(&w.client, "p", &w.options, &d, &(struct deploy_run){.ended = false}, &rig.error));
+    RIG_OK(deploy_project(&w.client, "p", &w.options, &d, &(struct deploy_run){.result = NULL}, &rig.error));
 }
 
 static void a_result_is_not_stored_in_a_newer_deployment(void **state)
@@ -483,7 +498,7 @@ static int browse(bool uses_old_host)
     browser.idle = eventfd(0, 0);
     browser.socket = socket(AF_INET, SOCK_STREAM, 0);
     memset(browser.reply, 0, sizeof browser.reply);
-    int rc = deploy_serve(&w.client, &w.options, browser.port, request_page, &rig.error);
+    int rc = deploy_serve(&w.client, &w.options, &(struct deploy_serving){.port = browser.port}, request_page, &rig.error);
     close(browser.idle);
     close(browser.socket);
     w.on_turn = NULL;
@@ -622,6 +637,7 @@ int main(void)
         TEST(the_intent_decides_how_a_program_runs),
         TEST(only_low_priority_waits_for_a_processor),
         TEST(a_failed_run_is_recorded),
+        TEST(a_module_that_traps_in_its_trial_is_not_uploaded),
         TEST(the_input_comes_from_the_bucket),
         TEST(a_result_is_not_stored_in_a_newer_deployment),
         TEST(a_short_name_means_the_deployment_before_a_workload),

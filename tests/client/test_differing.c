@@ -85,7 +85,7 @@ static struct dsdn_buffer *finish(int node, struct ending e)
             .output_hash = output_hash, .state_root_after = store_hash, .output_bytes = output.len});
     else
         rig_event(node, dsdn_EVENT_redundant_result_posted,
-                  &(struct dsdn_ev_redundant_result_posted){key, seal});
+                  &(struct dsdn_ev_redundant_result_posted){key, seal, 0});
     dsdn_answer_store_key(key, store_key);
     if (store.len) serve(node, store_key, store.bytes, store.len);
     dsdn_answer_head(

@@ -159,7 +159,7 @@ static void finish_attempt(bool agree)
                                             .state_root_after = zero, .trace_root = zero};
     uint8_t seal[32];
     dsdn_work_seal(w.awaited1, key, &(struct dsdn_work_found){chosen, zero, zero, !agree, 0}, seal);
-    gives(OK, chain_made_event(&chain, w.awaited1, dsdn_EVENT_redundant_result_posted, &(struct dsdn_ev_redundant_result_posted){key, seal}));
+    gives(OK, chain_made_event(&chain, w.awaited1, dsdn_EVENT_redundant_result_posted, &(struct dsdn_ev_redundant_result_posted){key, seal, 0}));
     gives(OK, chain_made_event(&chain, w.node, dsdn_EVENT_execution_committed, &e));
     assert_int_equal(work()->state, agree ? DSDN_WORK_DONE : DSDN_WORK_QUEUED);
 }

@@ -89,7 +89,6 @@ static void options_override_the_manifest_and_that_the_defaults(void **unused)
     declare_image_workers();
     succeeds(run_image(USUAL, OPTIONS(PLAIN), 1));
     assert_asks(true, 300, 512, 1, 2);
-    assert_has(rig.notices, "this run is public");
     succeeds(run_image(MODE(FAST, .auction = false), OPTIONS(.processes = 2), 1));
     assert_asks(false, 60, 512, 2, 2);
     defaults = (struct dsdn_image_defaults){DSDN_IMAGE_PREFERS_FAST, 1, 900, 3, 70};

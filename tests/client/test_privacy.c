@@ -8,6 +8,7 @@
 /* Who can read a private run, what its slot costs, and when the user is asked; against the reducers. */
 #include "tests/support/workload_rig.h"
 
+#include "client/work/audience.h"
 #include "client/work/privacy.h"
 #include "sinks/exec/wasi/format.h"
 #include "sinks/images/sealing.h"
@@ -18,6 +19,7 @@ static struct privacy privacy;
 static struct work_terms terms;
 static char names[NODES][65];
 static int question_cnt;
+static uint32_t node_cnt; /* --nodes */
 
 #define ON(...)                                                                                              \
     .on = (const char *[]){__VA_ARGS__}, .on_cnt = sizeof((const char *[]){__VA_ARGS__}) / sizeof(char *)
@@ -25,7 +27,7 @@ static int question_cnt;
 
 static bool agree(const char *question)
 {
-    assert_has(question, "could read your program and data");
+    assert_has(question, "could read the code, the secrets and the data of this run");
     return ++question_cnt;
 }
 
@@ -37,6 +39,7 @@ static bool decline(const char *question)
 static int set_up_workers(void **unused)
 {
     int rc = set_up(unused);
+    node_cnt = 0;
     for (int i = 0; i < NODES; i++) {
         struct dsdn_ev_worker_declared e = rent_worker(&chain, NODE_0 + i);
         e.images = 1;
@@ -62,7 +65,7 @@ static int plan(struct privacy request, uint64_t fee)
 {
     static const struct dsdn_image_manifest manifest = {
         .entrypoint = {"true"}, .layers = {{.size = DSDN_LAYER_BLOCK}}, .layer_cnt = 1};
-    struct dsdn_run_options options = {.struct_size = sizeof options, .max_fee = fee};
+    struct dsdn_run_options options = {.struct_size = sizeof options, .max_fee = fee, .nodes = node_cnt};
     uint8_t *bytes;
     privacy = request;
     terms = (struct work_terms){.privacy = &privacy};
@@ -105,19 +108,94 @@ static void every_part_is_locked_and_no_hash_repeats(void **unused)
     assert_memory_not_equal(seed, job.workload.input.bytes + AT_SEED, 32);
 }
 
-static void only_an_answer_is_remembered(void **unused)
+static unsigned readers(void)
+{
+    unsigned set = 0;
+    for (uint32_t i = 0; i < job.reader_cnt; i++)
+        for (int n = 0; n < NODES; n++) set |= (unsigned)dsdn_equal32(job.readers + 32 * i, rig_key(NODE_0 + n)) << n;
+    return set;
+}
+
+static void a_stranger_needs_an_answer_which_is_remembered(void **unused)
 {
     (void)unused;
+    recommend_only(0);
     offer(NODE_0, SLOT_PRICE);
-    succeeds(PLAN(0, .accepted = true, .ask = decline));
-    fails(INTERRUPTED, "nothing was sent", PLAN(0, ON(names[0]), .ask = decline));
+    offer(NODE_0 + 1, 2 * SLOT_PRICE);
+    fails(USAGE, "--on OPERATOR", PLAN(0, .ask = NULL));
+    fails(USAGE, "--on OPERATOR", PLAN(0, ON("recommended"), .ask = agree));
+    fails(INTERRUPTED, "nothing was sent", PLAN(0, .ask = decline));
     assert_int_equal(contract_cnt(), 0);
-    succeeds(PLAN(0, ON(names[0]), .ask = agree));
-    succeeds(PLAN(0, ON(names[0]), .ask = decline));
-    fails(USAGE, "no terminal", PLAN(0, .ask = NULL));
+    succeeds(PLAN(0, ON(names[1]), .ask = decline));
+    succeeds(PLAN(0, ON("any"), .ask = decline));
+    fails(USAGE, "--on OPERATOR", PLAN(0, .ask = NULL)); /* neither of those is remembered */
+    chain_at(&chain, chain.time_ms + 61 * MINUTE_MS);
     succeeds(PLAN(0, .ask = agree));
+    assert_int_equal(readers(), 0b001);
     succeeds(PLAN(0, .ask = NULL));
-    assert_int_equal(question_cnt, 3);
+    assert_int_equal(readers(), 0b001);
+    assert_int_equal(question_cnt, 2);
+}
+
+static void only_chosen_operators_are_drawn(void **unused)
+{
+    (void)unused;
+    recommend_only(0b111);
+    succeeds(PLAN(0, .ask = NULL));
+    assert_int_equal(readers(), 0b111);
+    recommend_only(0b101);
+    for (int round = 0; round < 20; round++) {
+        struct dsdn_row_workload w;
+        struct draw_nodes drawn;
+        succeeds(PLAN(0, .ask = NULL));
+        assert_true(readers() == 0b101 && job.asks.replicas == 2 && !contract_cnt());
+        w = job.asks;
+        memcpy(w.submitter, rig_key(BOB), 32);
+        dsdn_work_key(w.submitter, privacy.name, w.workload);
+        succeeds(client_draw_nodes(rig_state(), &w, chain.time_ms, &(struct draw_prober){}, &drawn, no_error()));
+        assert_memory_equal(drawn.ids, job.readers, 2 * 32);
+    }
+    node_cnt = 2;
+    succeeds(PLAN(0, ON(names[1], names[2])));
+    assert_int_equal(readers(), 0b110);
+    fails(USAGE, "needs 2 nodes of different operators", PLAN(0, ON(names[1])));
+    node_cnt = 3;
+    fails(USAGE, "needs 3 nodes of different operators", PLAN(0, .ask = NULL));
+}
+
+static void a_single_chosen_operator_gets_it_although_a_stranger_is_cheaper(void **unused)
+{
+    (void)unused;
+    recommend_only(0b010);
+    offer(NODE_0, SLOT_PRICE);
+    succeeds(PLAN(0, ON(names[0]))); /* this slot is not reused either */
+    fails(INCOMPLETE, "no node of a recommended or chosen operator", PLAN(0, .ask = NULL));
+    offer(NODE_0 + 1, 2 * SLOT_PRICE);
+    succeeds(PLAN(0, .ask = NULL));
+    assert_true(readers() == 0b010 && job.asks.replicas == 1);
+    assert_has(rig.notices, "so one node runs it");
+    char operator[65];
+    dsdn_hex_encode(client_consent_operator_of(rig.client, rig_key(NODE_0)), 32, operator);
+    succeeds(PLAN(0, ON(operator)));
+    assert_int_equal(readers(), 0b001);
+}
+
+static void a_submission_needs_exactly_one_audience(void **unused)
+{
+    (void)unused;
+    const uint64_t nonce = nonce_of(BOB);
+    struct dsdn_run_options options = *PROGRAM("any bytes", .is_public = false);
+    fails(USAGE, "needs is_public", dsdn_run_workload(rig.client, &options, key, no_error()));
+    fails(USAGE, "needs is_public", client_run_workload(rig.client, &options, true, key, no_error()));
+    succeeds(client_audience_may_read(&options, "b", true, no_error()));
+    succeeds(client_audience_may_write(&options, "b", true, no_error()));
+    fails(USAGE, "the bucket b is public", client_audience_may_write(&options, "b", false, no_error()));
+    options.is_public = options.allow_secrets = true;
+    fails(USAGE, "both public and private", client_run_on_terms(rig.client, &options, &(struct work_terms){.privacy = &privacy}, key, no_error()));
+    fails(USAGE, "the bucket b is private", client_audience_may_read(&options, "b", true, no_error()));
+    succeeds(client_audience_may_read(&options, "b", false, no_error()));
+    succeeds(client_audience_may_write(&options, "b", false, no_error()));
+    assert_true(nodes.upload_cnt == 0 && nonce_of(BOB) == nonce);
 }
 
 static void a_slot_is_reused_while_it_lasts_unless_it_is_for_something_else(void **unused)
@@ -169,7 +247,7 @@ static void the_slot_lasts_for_a_throttled_transfer(void **unused)
     rig.client->options.read_budget = DSDN_READ_BUDGET_NONE;
     assert_int_equal(client_job_transfer_ms(&job, rig.client), 20 * MINUTE_MS);
     privacy.readers.cnt = 0;
-    succeeds(client_privacy_choose_seller(rig.client, &job, NULL, &privacy, no_error()));
+    succeeds(client_privacy_choose_seller(rig.client, &job, &(struct consent){.any = true}, &privacy, no_error()));
     assert_int_equal(privacy.contract_price, 2 * SLOT_PRICE);
 }
 
@@ -177,7 +255,8 @@ int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up_workers, tear_down)
     const struct CMUnitTest tests[] = {
-        CASE(every_part_is_locked_and_no_hash_repeats), CASE(only_an_answer_is_remembered),
+        CASE(every_part_is_locked_and_no_hash_repeats), CASE(a_stranger_needs_an_answer_which_is_remembered), CASE(only_chosen_operators_are_drawn),
+        CASE(a_single_chosen_operator_gets_it_although_a_stranger_is_cheaper), CASE(a_submission_needs_exactly_one_audience),
         CASE(a_slot_is_reused_while_it_lasts_unless_it_is_for_something_else),
         CASE(a_dear_or_missing_slot_costs_nothing), CASE(the_slot_lasts_for_a_throttled_transfer)};
     return cmocka_run_group_tests(tests, NULL, NULL);

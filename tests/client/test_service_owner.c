@@ -34,18 +34,6 @@ static void init(struct owned *s, const char *name)
     owned_remember(s, false);
 }
 
-static void recommend(int number, bool is_listed)
-{
-    char name[dsdn_sys_KEY_LEN_parameter] = "";
-    struct dsdn_state *s = rig_state();
-    dsdn_operator_parameter(rig_key(OPERATOR_0 + number), name);
-    succeeds(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_parameter], 1, no_error()));
-    uint32_t row = dsdn_sys_parameter_find(s, (const uint8_t *)name);
-    if (row == DSDN_NO_ROW) row = dsdn_sys_parameter_insert(s, (const uint8_t *)name);
-    dsdn_sys_parameter_edit(s, row)->value = is_listed;
-    dsdn_state_settle(s);
-}
-
 /* Each node is dearer than the one before, and all operators are recommended. */
 static int set_up_market(void **unused)
 {
@@ -385,11 +373,6 @@ static bool answer(void *self, const char *question)
 }
 
 /* In sets of nodes or operators, each has the bit of its number. */
-static void recommend_only(unsigned set)
-{
-    for (int i = 0; i < NODES; i++) recommend(i, set >> i & 1);
-}
-
 static unsigned places_of(const struct owned *s)
 {
     unsigned set = 0;
@@ -414,7 +397,6 @@ static void the_cheapest_stranger_gets_neither_the_service_nor_a_succession(void
 {
     (void)unused;
     recommend_only(0);
-    succeeds(client_consent_record(rig.client, NULL, no_error())); /* `any`, for private runs */
     fails(USAGE, "`dsdn deploy --on NODE`", owned_choose(&shop, &plan, no_error()));
     recommend_only(0b110);
     place(&shop);
@@ -438,6 +420,13 @@ static void on_protocol_7_renewals_name_the_nodes_of_the_chosen_operators(void *
     assert_int_equal(successors_of(&shop), 0b011);
 }
 
+static bool is_accepted(int node)
+{
+    struct consent c = {.accepted = true};
+    client_consent_add_answers(rig.client, &c);
+    return client_consent_allows(rig.client, &c, rig_key(node));
+}
+
 static void an_answer_holds_for_other_services_private_runs_and_other_machines(void **unused)
 {
     (void)unused;
@@ -445,7 +434,7 @@ static void an_answer_holds_for_other_services_private_runs_and_other_machines(v
     shop.options.ask = answer;
     question_cnt = agreeing_cnt = 0;
     fails(INTERRUPTED, "no node got the service", owned_choose(&shop, &plan, no_error()));
-    assert_false(client_consent_is_recorded(rig.client, rig_key(NODE_0)));
+    assert_false(is_accepted(NODE_0));
     recommend_only(0b100);
     shop.has_declined = false;
     agreeing_cnt = 2;
@@ -453,7 +442,7 @@ static void an_answer_holds_for_other_services_private_runs_and_other_machines(v
     assert_int_equal(question_cnt, 2);
     assert_int_equal(places_of(&shop), 0b101);
     assert_int_equal(successors_of(&shop), 0b101);
-    assert_true(client_consent_is_recorded(rig.client, rig_key(NODE_0)));
+    assert_true(is_accepted(NODE_0));
     const struct consent stored = client_consent_read(shop.version.on);
     assert_true(client_consent_allows(rig.client, &stored, rig_key(NODE_0)));
     place(&blog);

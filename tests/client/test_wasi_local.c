@@ -302,8 +302,11 @@ static void a_job_packs_its_folders_but_never_publishes_the_key(void **state)
         assert_int_equal(dsdn_equal32(job.ids.input_hash, plain.ids.input_hash), !i);
     }
     for (size_t i = 0; i < sizeof with_data / sizeof *with_data; i++) {
+        uint8_t given[32], given_plain[32];
         assert_int_equal(load(with_data[i], false), DSDN_OK);
-        assert_false(dsdn_equal32(job.ids.input_hash, plain.ids.input_hash));
+        client_job_hash_given_input(&job, given);
+        client_job_hash_given_input(&plain, given_plain);
+        assert_memory_not_equal(given, given_plain, 32);
     }
     assert_true(part_has(JOB_STORE, "content"));
 

@@ -229,7 +229,7 @@ static void an_overtaken_run_or_cancellation_fails(void **unused)
     rig.meanwhile = bob_uses_his_nonce_elsewhere;
     fails(INCOMPLETE, "used nonce", run(PROGRAM(succeeding, PLAIN)));
     assert_true(dsdn_zero32(key));
-    succeeds(client_run_workload(rig.client, PROGRAM(succeeding, .steps = 5000), false, key, no_error()));
+    succeeds(client_run_workload(rig.client, PROGRAM(succeeding, .steps = 5000, .is_public = true), false, key, no_error()));
     assert_int_equal(workload()->steps_max, 5000);
     rig.meanwhile = bob_uses_his_nonce_elsewhere;
     fails(INCOMPLETE, "used nonce", cancel());
@@ -301,9 +301,10 @@ static void report_it(void)
 
 static void an_unconfirmed_result_is_returned_with_a_failure(void **unused)
 {
+    static const char exiting_1[] = MODULE("\1\1\1\1\1\x41\1");
     (void)unused;
     for (uint32_t code = 0; code < 2; code++) {
-        succeeds(run(PROGRAM(succeeding, PLAIN)));
+        succeeds(run(code ? PROGRAM(exiting_1, PLAIN) : PROGRAM(succeeding, PLAIN)));
         exit_with(code);
         serve(worker(), key, answer, sizeof answer);
         draw_verdict = DSDN_E_PROOF;

@@ -63,9 +63,9 @@ event_self_dealing_is_suspected() {
     buyer=$(at web 'dsdn keys make' 2>err)
     jq -n --arg a "$wallet" --arg b "$buyer" '{type: "WalletAffinityDeclared", payload: {$a, $b, kind: 2, evidence: $a, b_sig: null}}' >shared/related.json
     must laptop "dsdn pay $buyer 200 --yes"
-    must web "dsdn init --join $ticket; dsdn run /shared/nothing.wasm" # which stores the program
+    must web "dsdn init --join $ticket; dsdn run --public /shared/nothing.wasm" # which stores the program
     must node1 'systemctl kill --signal STOP dsdn-node'
-    must web 'dsdn run /shared/nothing.wasm --no-wait'
+    must web 'dsdn run --public /shared/nothing.wasm --no-wait'
     must laptop 'dsdn send /shared/related.json'
     must node1 'systemctl kill --signal CONT dsdn-node'
     alerts DsdnSelfDealingSuspected

@@ -136,7 +136,7 @@ class Operations(unittest.TestCase):
         self.fails("NOT_FOUND", "has no version", net.undelete, "essays", "a", version_id=first.version_id)
 
     def test_workloads(self):
-        workload = self.net.run("count.wasm", input=Path("site/index.html"))
+        workload = self.net.run("count.wasm", audience="public", input=Path("site/index.html"))
         with ThreadPoolExecutor() as threads:
             waiting = threads.submit(workload.wait, check=False)
             self.assertIn(workload.id, [listed["id"] for listed in self.net.status()["workloads"]])
@@ -147,10 +147,31 @@ class Operations(unittest.TestCase):
         self.assertEqual(self.net.workload(workload.id[:12]).status()["state"], "done")
         self.fails("NOT_FOUND", "", self.net.workload("0" * 64).wait)
         Path("damaged.wasm").write_bytes(Path("count.wasm").read_bytes()[:500])
-        self.assertRaises(dsdn.Error, self.net.run, "damaged.wasm")
+        self.assertRaises(dsdn.Error, self.net.run, "damaged.wasm", audience="public")
 
     def test_max_fee_is_reserved(self):
-        self.fails("INCOMPLETE", "of them for the run", self.net.run, "count.wasm", max_fee=10**15)  # more than the balance
+        self.fails("INCOMPLETE", "of them for the run", self.net.run, "count.wasm", audience="public", max_fee=10**15)  # more than the balance
+
+    def test_a_run_needs_an_audience_and_keeps_secrets_from_the_public(self) -> None:
+        before = len(self.net.status()["workloads"])
+        self.assertRaisesRegex(TypeError, "audience", self.net.run, "count.wasm")
+        self.fails("USAGE", "must say who may read", self.net.run, "count.wasm", audience="everybody")
+        key = b"-----BEGIN PRIVATE KEY-----"
+        self.fails("USAGE", "allow_secrets", self.net.run, "count.wasm", audience="public", input=key)
+        reading, writing = os.pipe()
+        with open(reading, "rb"):
+            os.write(writing, key)
+            os.close(writing)
+            self.fails("USAGE", "allow_secrets", self.net.run, "count.wasm", audience="public", input=Path(f"/dev/fd/{reading}"))
+        runs = [self.net.run("count.wasm", [word], audience="local", input=key) for word in ("PRIVATE", "x")]
+        self.assertEqual([run.wait().output for run in runs], [b'1 of 3 words are "PRIVATE"\n', b'0 of 3 words are "x"\n'])
+        self.assertEqual((runs[0].wait().exit_code, runs[0].status()["state"]), (0, "done"))
+        self.fails("INCOMPLETE", "has ended", runs[0].cancel)
+        failing = self.net.run("count.wasm", audience="local")
+        self.assertEqual(self.fails("INCOMPLETE", "2", failing.wait).log, b"usage: count WORD\n")
+        self.assertEqual(failing.wait(check=False).exit_code, 2)
+        self.fails("NOT_FOUND", "", runs[0].wait)  # the next run has dropped it
+        self.assertEqual(len(self.net.status()["workloads"]), before)
 
     def test_buffer_of_wide_items(self):
         self.assertEqual(self.net.upload("words", memoryview(DATA[:64]).cast("I")).size, 64)

@@ -59,7 +59,7 @@ ballots() { accepted DisputeVoteCast | jq -j --arg id "$1" '.payload | select(.w
 challenge() { # WAY
     local id memory=64 user=(--home "$1.home" --key "$1.key")
     [ "$1" != silence ] || memory=128
-    id=$(dsdn run tool --input "$1.in" --auction --fee 1 --memory $memory --seconds 60 --no-wait -q "${user[@]}") || return
+    id=$(dsdn run --public tool --input "$1.in" --auction --fee 1 --memory $memory --seconds 60 --no-wait -q "${user[@]}") || return
     dsdn result "$id" "${user[@]}" # this fails for the lie
     dsdn market challenge "$id" --yes "${user[@]}" || return
     echo "$id" >>"$1.ids"
@@ -116,7 +116,7 @@ until is_complete; do
     ((rounds--)) || die "the liar is not banned, its tasks did not go to others, or the OpenCL worker won nothing: $(rows node)"
     missing=$((tasks - $(count workload "$delivered")))
     mapfile -t factors < <(yes b.txt | head -n $((missing < 8 ? 8 : missing < wave ? missing : wave)))
-    as buyer multiply a.txt "${factors[@]}" --auction --fee 0.1 --no-wait -q >>ids || die "dsdn multiply"
+    as buyer multiply --public a.txt "${factors[@]}" --auction --fee 0.1 --no-wait -q >>ids || die "dsdn multiply"
     # OpenCL first compiles its kernel, at low priority.
     patience=$((5 * patience)) await none workload ".kind == 4 and (.state < 2 or ($by_liar and .state == 2))" ||
         die "products are left: $(rows workload | jq -c 'select(.state < 2)')"

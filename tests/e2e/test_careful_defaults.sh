@@ -65,7 +65,7 @@ echo '(module (func (export "dsdn_run") (result i32) (i32.const 0)))' >bare.wat
 succeeds wat2wasm bare.wat -o bare.wasm
 
 # ---- the files of a workload; test_client_workloads lets the days pass ----
-ends 0 dsdn run bare.wasm --input stray
+ends 0 dsdn run --public bare.wasm --input stray
 says "stay for 7 days after the result; with --days N" err
 ends 0 dsdn rent renew
 mkdir again
@@ -82,7 +82,7 @@ ends 0 dsdn get "$(<out)" -o -
 says stray
 ends 0 dsdn list
 ! file_has stray out || fail "the list has a file of a workload"
-ends 0 dsdn run bare.wasm --input page --days 30
+ends 0 dsdn run --public bare.wasm --input page --days 30
 ends 0 dsdn list
 says page
 ends 0 dsdn delete stray

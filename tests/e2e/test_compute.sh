@@ -57,7 +57,7 @@ for data in '' '={1}'; do
 done
 refuses 4 "text is not a WebAssembly module" dsdn run text --local
 refuses 1 "--seconds has no effect" dsdn run words.wasm --local --seconds 5
-refuses 2 "writing nodir/x" dsdn run words.wasm -o nodir/x # before any network is asked for
+refuses 2 "writing nodir/x" dsdn run --public words.wasm -o nodir/x # before any network is asked for
 dsdn-replay exec run words.wasm --input text >out || fail "exec run"
 grep -q "^returned 0 after [0-9]* steps, with 18 bytes of output$" out || fail "exec run: $(cat out)"
 steps=$(sed -n 's/.* after \([0-9]*\) steps.*/\1/p' out)
@@ -104,7 +104,7 @@ sed 's/input_read/input_reed/' words.wasm >imports.wasm
 refuses 4 "imports dsdn.input_reed" dsdn estimate imports.wasm
 ends 0 dsdn estimate words.wasm --nodes 2
 says "there is only 1.  Use --nodes 1"
-dsdn run words.wasm --nodes 2 2>few &
+dsdn run --public words.wasm --nodes 2 2>few &
 until_says "too few nodes can run it" few
 kill $! 2>/dev/null
 wait $!
@@ -114,14 +114,14 @@ in_all() { dsdn estimate "$@" | sed -n 's/^in all *at most \([0-9.]*\) tokens.*/
 cp -r "$DSDN_HOME" poor && rm poor/key && poor=$(dsdn keys make --home poor) || fail "a key of somebody else"
 alone=$(in_all words.wasm) all=$(in_all words.wasm --input text --store total)
 say Transfer '{"to":"'"$poor"'","amount":{"asset":0,"units":"'$((10#${alone/./}))'"},"memo_hash":null,"max_fee":{"asset":0,"units":"1000000000"}}'
-refuses 6 "$all tokens are needed" dsdn run words.wasm --input text --store total --home poor
+refuses 6 "$all tokens are needed" dsdn run --public words.wasm --input text --store total --home poor
 grep -q "the balance is $alone.*account $poor" err && [ ! -e poor/files ] || fail "enough for the module alone: $(cat err)"
 ends 0 dsdn rewards --home poor
 says "this key operates no node" err
 
 dsdn estimate words.wasm --input text >out || fail "estimate"
 grep -q "^steps  *$steps, measured locally$" out && grep -q "^run  *at most 0.0000.* tokens, on 1 node$" out || fail "estimate: not $steps steps: $(cat out)"
-dsdn run words.wasm --input text --store total --store-after total-2 -q >out 2>err || fail "run: $(cat err)"
+dsdn run --public words.wasm --input text --store total --store-after total-2 -q >out 2>err || fail "run: $(cat err)"
 [ "$(cat out)" = "3 words, 6 in all" ] || fail "run: $(cat out)"
 dsdn run words.wasm --local --input text --store total-2 -q >out
 [ "$(cat out)" = "3 words, 9 in all" ] || fail "the store that came back: $(cat out)"
@@ -156,7 +156,7 @@ wait "${waiting[@]}"
 
 # ---- its node is killed in the middle of one
 echo 30000000 >many # about a second of work, for each of those who run it
-order() { number=$(dsdn run primes.wasm --input many --no-wait -q 2>err) || fail "a long one: $(cat err)"; }
+order() { number=$(dsdn run --public primes.wasm --input many --nodes 1 --no-wait -q 2>err) || fail "a long one: $(cat err)"; }
 order
 node=
 runs() {
@@ -169,7 +169,7 @@ runs() {
 await runs || fail "nobody runs it: $(dsdn status)"
 "$run" kill "$node"
 env -u DSDN_NODE_COMPUTE "$run" again "$node"
-dsdn run primes.wasm --input many --steps 1000 --no-wait -q >short 2>err || fail "too few steps: $(cat err)"
+dsdn run --public primes.wasm --input many --steps 1000 --no-wait -q >short 2>err || fail "too few steps: $(cat err)"
 dsdn result "$number" -q --timeout "$patience" >out 2>err || fail "no result: $(cat err; dsdn status)"
 dsdn run primes.wasm --local --input many -q >here
 cmp out here || fail "another result than here"
@@ -187,7 +187,7 @@ await has_receipt || fail "no receipt"
 # ---- the only node of a zone is away: a workload does not wait for that copy of its input, and the next run completes it
 echo "one zone less" >less
 "$run" kill 2
-dsdn run words.wasm --input less --no-wait --timeout "$patience" >away 2>err || fail "without a zone: $(cat err)"
+dsdn run --public words.wasm --input less --no-wait --timeout "$patience" >away 2>err || fail "without a zone: $(cat err)"
 # The coordinator quarantines a node that holds up an assignment for five seconds, and a slow upload then finishes on the others.
 file_has "does not respond" err || dsdn why "$(dsdn key network/node-2/key)" | grep -q "quarantined until it passes" ||
     fail "the absent node is not reported: $(cat err)"
@@ -195,19 +195,19 @@ file_has "does not respond" err || dsdn why "$(dsdn key network/node-2/key)" | g
 ends 0 dsdn result "$(cat away)" --timeout "$patience"
 says "3 words, 3 in all"
 objects=$(rows object | wc -l)
-ends 0 dsdn run words.wasm --input less --timeout "$patience"
+ends 0 dsdn run --public words.wasm --input less --timeout "$patience"
 [ "$(rows object | wc -l)" = "$objects" ] || fail "stored twice: $(rows object)"
 
-ends 0 dsdn run words.wasm --input <(echo from a pipe too) --timeout "$patience"
+ends 0 dsdn run --public words.wasm --input <(echo from a pipe too) --timeout "$patience"
 says "4 words, 4 in all"
 
 # ---- a module above 4 MiB
-ends 0 dsdn run largest.wasm --input text --timeout "$patience"
+ends 0 dsdn run --public largest.wasm --input text --timeout "$patience"
 says "3 words, 3 in all"
 
 # ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart
 echo "soon gone" >gone
-dsdn run words.wasm --input gone >out 2>err || fail "run: $(cat err)"
+dsdn run --public words.wasm --input gone >out 2>err || fail "run: $(cat err)"
 number=$(sed -n 's/^workload //p' err)
 mkdir objects
 cp gone objects
@@ -244,10 +244,15 @@ watch() {
     DSDN_NODE_COMPUTE=0 DSDN_NODE_WATCH=1 "$run" again 4
 }
 watch
-dsdn run words.wasm --input text >out 2>err || fail "a false result: $(cat err)"
-[ "$(cat out)" = "2 words, 3 in all" ] || fail "nobody lied: $(cat out)"
+refuses 3 "is false: the trial on this machine had another output" dsdn run words.wasm --public --input text --store-after lost
+[ ! -s out ] && [ ! -e lost ] || fail "a false result was written: $(cat out)"
 number=$(sed -n 's/^workload //p' err)
-dsdn result "$number" -q --store-after lost >out 2>err
+refuses 3 "is false" dsdn result "$number"
+ends 0 dsdn status "$number"
+says "false: the trial on this machine had another result"
+ends 0 dsdn result "$number" --home beside # it has made no trial
+[ "$(cat out)" = "2 words, 3 in all" ] || fail "nobody lied: $(cat out)"
+dsdn result "$number" -q --home beside --store-after lost >out 2>err
 [ $? = 3 ] && [ ! -e lost ] && grep -q "the node's store is not the one" err || fail "a store that is gone: $(cat err)"
 names_liar() { liar=$(rows workload | jq -r --arg id "$number" 'select(.workload == $id and .state == 2) | .node') && [ -n "$liar" ]; }
 await names_liar || fail "the coordinator has no result: $(rows workload)"

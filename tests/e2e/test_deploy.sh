@@ -24,8 +24,8 @@ has() { status_is 200 "$2" && file_has "$1" answer; }
 shows() { await has "$@" || fail "$2: $got, without \"$1\" ($(head -c 300 answer))"; }
 detail_is() { jq -e ".details | $1" out >/dev/null || fail "not $1: $(head -c 600 out)"; }
 header() { sed -n "s/^$1: \(.*\)\r/\1/ip" headers; }
-open_site() { # NAME: sets server and secret
-    dsdn open "$1" --json >opened 2>open.err &
+open_site() { # NAME OPTION...: sets server and secret
+    dsdn open "$@" --json >opened 2>open.err &
     server=$!
     wait_line opened
     secret=$(text url opened)
@@ -53,7 +53,7 @@ refuses 2 'no deployment named "My Job"' dsdn exec "My Job"
 mkdir short
 printf '\0asm\1\0\0\0\1\177' >short/cut.wasm
 refuses 4 "truncated or damaged (file cut.wasm" dsdn deploy short
-refuses 2 '`dsdn deploy` builds and runs a project' dsdn run short --local
+refuses 4 "cut.wasm" dsdn run short --local
 refuses 2 "--dir gives a folder" dsdn run short/cut.wasm --local --input short
 refuses 1 'a deployment cannot be named "x"' dsdn deploy short --name x
 refuses 1 "--public" dsdn upload --encrypt --public draft/index.html
@@ -156,15 +156,18 @@ programs() {
     gets 404 "${app}main.c"
     gets 200 "${app}api/a%20b?x=1" -d body
     says "POST /a b x=1 body" answer
-    input=$(header DSDN-Input)
+    input=$(header DSDN-Input) seed=$(header DSDN-Seed) time=$(header DSDN-Time)
+    start=(-H "DSDN-Seed: $seed" -H "DSDN-Time: $time")
     [ "$(header DSDN-Program) $(header Content-Type) $(header X-Accel-Redirect)" = "$program text/x-test " ] || fail "headers: $(<headers)"
     gets 200 "${app}api/" -H 'DSDN-Show: program' && mv answer handler.wasm
-    gets 200 "${app}api/a%20b?x=1" -d body -H 'DSDN-Show: input'
+    gets 200 "${app}api/a%20b?x=1" -d body -H 'DSDN-Show: input' "${start[@]}"
     ends 0 dsdn run --local handler.wasm --input answer
     says "POST /a b x=1 body"
     ends 0 dsdn-replay exec run handler.wasm --input answer
     says "$input"
     says "$program"
+    gets 200 "${app}api/a%20b?x=1" -d body "${start[@]}"
+    [[ $(header DSDN-Seed) != "$seed" && $(header DSDN-Input) != "$input" ]] || fail "a visitor has chosen the seed: $(<headers)"
     for limit in spin flood away; do gets 502 "${app}api/$limit"; done
     says "Location must be a path" answer
     gets 413 "${app}api/" --data-binary @site/zeros
@@ -191,7 +194,7 @@ programs() {
     server=
     ends 7 dsdn exec app -- 7
     says "handler ran on this machine" err
-    refuses 6 "used up its steps: type web_app allows 200000000" dsdn exec app -- spin
+    refuses 6 "used up its steps: the limit was --steps 200000000" dsdn exec app -- spin
 
     # The gateway has loaded the handler, and must notice that it is replaced.
     sed -i 's/%s %s %s /%s %s %s v2/' app/main.c
@@ -207,7 +210,7 @@ programs() {
     rm app/{dsdn.yaml,main.c}
     cp handler.wasm app
     ends 0 dsdn deploy app --name inner
-    open_site inner
+    open_site inner --seed "$seed" --time "$time"
     shows page "$secret"
     gets 200 "${secret}api/a%20b?x=1" -d body
     [ "$(header DSDN-Input)" = "$input" ] || fail "another input than at the gateway: $(<headers)"

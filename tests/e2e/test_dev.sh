@@ -107,7 +107,7 @@ fi
 
 # ---- the nodes bid, and offer their slots
 echo 3 >three
-by_auction() { dsdn multiply three three --auction >out 2>err; } # it fails if the bids come too late
+by_auction() { dsdn multiply --public three three --auction >out 2>err; } # it fails if the bids come too late
 await by_auction || fail "no node bids: $(cat err)"
 says 9
 await dsdn market order 1 --hours 1 --price 0.05 --dry-run >out 2>err || fail "no node offers a slot: $(cat err)"

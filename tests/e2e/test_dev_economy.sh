@@ -60,7 +60,7 @@ if can_run "a receipt and a ledger" wasi; then
     root=$tests_folder/..
     clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$root/docs/examples/guest/words.c"
     echo three short words >text
-    ends 0 dsdn run words.wasm --input text --json
+    ends 0 dsdn run --public words.wasm --input text --json
     workload=$(jq -r .details.workload.id out)
     ends 0 dsdn receipt "$workload" -o receipt.json
     jq -e --arg workload "$workload" '.workload == $workload' receipt.json >/dev/null || fail "the receipt is $(<receipt.json)"

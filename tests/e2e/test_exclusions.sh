@@ -98,7 +98,7 @@ cat >empty.wat <<'END'
         (memory (export "memory") 1) (func (export "_start")))
 END
 succeeds wat2wasm empty.wat
-refuses 1 'site/local is listed in .dsdnignore' dsdn run empty.wasm --dir site
+refuses 1 'site/local is listed in .dsdnignore' dsdn run --public empty.wasm --dir site
 
 if can_run "the comparison" git rsync; then
     python3 "$here/exclusion_trees.py" || fail "git or rsync excludes other files"

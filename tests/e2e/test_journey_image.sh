@@ -15,7 +15,7 @@ echo "a file" >files/note
 printf '%s\n' "the script" red "the input" "a file" >expected
 run=(dsdn run main.js --fast --input input --dir files --env COLOR=red)
 
-ends 0 "${run[@]}" -- /in/note
+ends 0 "${run[@]}" --public -- /in/note
 succeeds diff expected out
 for line in "publishing the base node" "ran on node" "started /app/main.js"; do says "$line" err; done
 ends 0 dsdn status "$(sed -n 's/^workload //p' err)" --json
@@ -26,4 +26,4 @@ ends 0 "${run[@]}" --local -- /in/note
 succeeds diff expected out
 
 # The image does not have the files of its node's machine, and its failure reaches the user.
-refuses 6 "$work/input: No such file" "${run[@]}" -- "$work/input"
+refuses 6 "$work/input: No such file" "${run[@]}" --public -- "$work/input"

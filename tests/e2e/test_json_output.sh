@@ -135,7 +135,7 @@ answers 0 '.steps_max > 0 and (.run_cost_max | units)' dsdn estimate words.wasm 
 answers 0 '.output == "3 words, 3 in all\n" and .exit_code == 0 and .succeeded' dsdn run words.wasm --local --input text --json
 answers 6 '.exit_code == null and .failure.code == "INCOMPLETE"' dsdn run words.wasm --local --steps 10 --json
 answers 0 '.workload.state == "done" and .workload.steps == .steps and .output_file == "counted" and [$a.audit.subjects[].table] == ["workload", (select(.workload.receipt) | "receipt")]' \
-    dsdn run words.wasm --input text -o counted --json
+    dsdn run --public words.wasm --input text -o counted --json
 workload=$(detail .workload.id)
 billed() { receipt=$(dsdn status "$workload" --json | jq -er .details.receipt); } # the node may report its usage in a later batch
 await billed || fail "the workload has no receipt"

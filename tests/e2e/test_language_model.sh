@@ -17,8 +17,8 @@ start_image_network "$1"
 
 # ---- what is no model
 echo text >notes.gguf
-refuses 4 "not a GGUF file" dsdn run model:notes.gguf
-refuses 2 "not a file, a folder" dsdn run model:./missing
+refuses 4 "not a GGUF file" dsdn run --public model:notes.gguf
+refuses 2 "not a file, a folder" dsdn run --public model:./missing
 
 # ---- a service
 ends 0 dsdn init --template ai-inference chat
@@ -36,12 +36,12 @@ says Paris
 # ---- a batch run of another account's model
 ends 0 dsdn market publish "model:$cache/weights" --name SmolLM2 --royalty 0.5 --yes --home "$dev/operator-2"
 id=$(dsdn market models --json | jq -r '.details.list[0].id')
-ends 0 dsdn run --model "$id" --json -- "$question"
+ends 0 dsdn run --public --model "$id" --json -- "$question"
 holds '.details | (.output | startswith("The capital of France is Paris")) and .log == "" and (.workload | .mode == "fast" and (.nodes | length) == 1)'
 has_earned() { dsdn market models --json | jq -e '.details.list[0].earned == "50000000"' >/dev/null || { nap 2 && false; }; }
 await has_earned || fail "the model earned no royalty"
 echo "$question" >prompt
-ends 0 dsdn run --model "$id" --input prompt --env LLAMA_ARG_N_PREDICT=3
+ends 0 dsdn run --public --model "$id" --input prompt --env LLAMA_ARG_N_PREDICT=3
 says "The capital of"
 says "cut off" err
 exit $failed

@@ -32,7 +32,7 @@ write_image() { # SCRIPT
     tar -C archive -cf app/image.tar manifest.json config.json layer.tar
 }
 # Each chunk has one copy, so at least one of a run's two nodes has to fetch it.
-run() { ends 0 dsdn run docker-archive:app/image.tar --fast --copies 1 && says hello && count_payment; }
+run() { ends 0 dsdn run --public docker-archive:app/image.tar --fast --copies 1 && says hello && count_payment; }
 
 write_image main.js
 run

@@ -47,19 +47,19 @@ printf '1 2 3\n4 5 -128\n' >a.txt
 printf '1,0\r\n0,1\r\n127,-1\r\n' >b.csv
 printf '1 2\n3 0.5\n' >half.txt
 product='382 -1\n-16252 133\n'
-refuses 4 'half.txt: line 2, entry 2, "0.5", is not a whole number' dsdn multiply a.txt half.txt
-refuses 4 "a.txt is 2 x 3 and a.txt is 2 x 3" dsdn multiply a.txt a.txt
-refuses 1 "need --no-wait" dsdn multiply a.txt b.csv b.csv
-refuses 6 "Nothing was paid" dsdn multiply a.txt b.csv --fee 5000
+refuses 4 'half.txt: line 2, entry 2, "0.5", is not a whole number' dsdn multiply --public a.txt half.txt
+refuses 4 "a.txt is 2 x 3 and a.txt is 2 x 3" dsdn multiply --public a.txt a.txt
+refuses 1 "need --no-wait" dsdn multiply --public a.txt b.csv b.csv
+refuses 6 "Nothing was paid" dsdn multiply --public a.txt b.csv --fee 5000
 [ "$(dsdn balance)" = 1000.00000000 ] || fail "a refusal has cost tokens"
 
 # ---- products: here, at the tariff and by auction ----
 holds ".output == \"$product\"" multiply a.txt b.csv --local
-holds '.matrix == {rows: 2, columns: 2, checked: true} and .workload.kind == "matrix" and .workload.pricing == "tariff"' multiply a.txt b.csv --copies 1 -o c.npy
+holds '.matrix == {rows: 2, columns: 2, checked: true} and .workload.kind == "matrix" and .workload.pricing == "tariff"' multiply --public a.txt b.csv --copies 1 -o c.npy
 succeeds dsdn multiply a.txt b.csv --local -o expected.npy
 cmp -s c.npy expected.npy || fail "the product differs"
 by_auction() { # it fails if the bid comes too late
-    holds '.workloads | length == 2 and all(.pricing == "auction")' multiply a.txt b.csv b.csv --auction --fee 1 --no-wait
+    holds '.workloads | length == 2 and all(.pricing == "auction")' multiply --public a.txt b.csv b.csv --auction --fee 1 --no-wait
     first=$(detail 'workloads[0].id')
     has ".output == \"$product\" and .workload.winning_bid == \"1000000\"" result "$first"
 }
@@ -79,7 +79,7 @@ holds '[.list[] | [.slots, .price, .escrow]] == [[1, "50000000", "150000000"]]' 
 waiting=$(detail id) contract=$(detail 'list[0].id') after=$(detail balance_after)
 holds ".balance == \"$after\" and .prepaid_slots == \"450000000\"" balance
 holds '[.list[].side] == ["order"]' market book --owner "${key[buyer]:0:8}"
-holds ".output == \"$product\" and .workload.contract == \"$contract\"" multiply a.txt b.csv --contract "${contract:0:8}"
+holds ".output == \"$product\" and .workload.contract == \"$contract\"" multiply --public a.txt b.csv --contract "${contract:0:8}"
 refuses 6 "ran under a contract" dsdn receipt "$(detail workload.id)"
 serves "book?id=${key[buyer]}" "[.list[].id] == [\"$waiting\"] and .next == null"
 for id in "$waiting" "$contract"; do
@@ -99,8 +99,8 @@ refuses 4 'must go through `dsdn link`' dsdn market publish echo.wasm --name ech
 holds '.transaction.status == "applied"' market publish linked.wasm --name '<b>echo</b>' --royalty 0.25 --key reserve.key --yes
 model=$(detail id)
 holds '[.list[] | [.name, .royalty, .stored]] == [["<b>echo</b>", "25000000", true]]' market models
-refuses 1 "and the model's royalty" dsdn run --model "$model" --fee 0.2
-holds ".output == \"1 2 3\n4 5 -128\n\" and .workload.model == \"$model\"" run --model "${model:0:12}" --input a.txt --copies 1
+refuses 1 "and the model's royalty" dsdn run --public --model "$model" --fee 0.2
+holds ".output == \"1 2 3\n4 5 -128\n\" and .workload.model == \"$model\"" run --public --model "${model:0:12}" --input a.txt --copies 1
 
 # ---- a challenge ----
 refuses 1 "needs no vote" dsdn market challenge "$first" --yes
@@ -137,14 +137,14 @@ await change worker_score_min 0 60 || fail "the parameter does not change: $(cat
 eventually '.list[0].eligible == false' market workers
 ends 0 dsdn market workers --owner "${key[node]:0:12}"
 says "a score of 60" out
-refuses 6 "minimum for attestation" dsdn multiply a.txt b.csv --timeout 1
+refuses 6 "minimum for attestation" dsdn multiply --public a.txt b.csv --timeout 1
 await change worker_score_min 60 0 || fail "the parameter does not change back: $(cat out)"
 eventually '.list[0].eligible' market workers
 
 # ---- the node begins to lie ----
 stop node
 start_node node_liar
-holds '.workloads[0].id' multiply a.txt b.csv --no-wait
+holds '.workloads[0].id' multiply --public a.txt b.csv --no-wait
 wrong=$(detail 'workloads[0].id')
 refuses 3 "instead of 133.  \`dsdn result ${wrong:0:16} --refute\`" dsdn result "$wrong" -o wrong.txt
 [ ! -e wrong.txt ] || fail "a wrong product was written"

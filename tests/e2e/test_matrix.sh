@@ -35,7 +35,7 @@ until_assigned() {
     local node try
     node=$(dsdn key "network/node-$1/key")
     for try in 1 2 3 4 5 6 7 8; do
-        dsdn multiply a.txt b.txt b.txt b.txt b.txt --no-wait >ids 2>err || fail "submitting, round $try: $(cat err)"
+        dsdn multiply --public a.txt b.txt b.txt b.txt b.txt --no-wait >ids 2>err || fail "submitting, round $try: $(cat err)"
         await none_waits || fail "products are not computed: $(rows workload)"
         workload=$(rows workload | jq -r --arg node "$node" 'select(.node == $node) | .workload' | grep -Ff ids | head -n 1)
         [ -z "$workload" ] || return 0
@@ -44,7 +44,7 @@ until_assigned() {
 }
 none_waits() { [ "$(rows workload | jq -r 'select(.state >= 2) | .workload' | grep -cFf ids)" = 4 ] || { nap 0.5 && false; }; }
 
-dsdn multiply a.txt b.txt --json >out 2>err && [ "$(jq -r .details.output out)" = "$product" ] || fail "the product: $(cat out err)"
+dsdn multiply --public a.txt b.txt --json >out 2>err && [ "$(jq -r .details.output out)" = "$product" ] || fail "the product: $(cat out err)"
 workload=$(jq -r .details.workload.id out)
 await count matrix_task ".workload == \"$workload\" and .stage == 3" 1 || fail "keepers: $(rows matrix_task)"
 [ "$(find network/node-?/work/"$workload" -name answer 2>/dev/null | wc -l)" -ge 3 ] || fail "the keepers have no copy"

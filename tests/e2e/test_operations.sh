@@ -26,7 +26,7 @@ user=$(dsdn key "$DSDN_HOME/key") operator=$(dsdn key network/operator/key)
 head -c 100000 /dev/urandom >secret
 succeeds dsdn upload secret
 wat2wasm -o nothing.wasm - <<<'(module (memory (export "memory") 1) (func (export "_start")))'
-succeeds dsdn run nothing.wasm --days 30 # its public files then count as the user's own
+succeeds dsdn run --public nothing.wasm --days 30 # its public files then count as the user's own
 has_receipt() { dsdn status --json >status.json && jq -e '.details.workloads[0].cost' status.json >/dev/null; }
 await has_receipt || fail "the workload has no receipt"
 read -r worker cost steps < <(jq -r '.details.workloads[0] | "\(.nodes[0]) \(.cost) \(.steps)"' status.json)

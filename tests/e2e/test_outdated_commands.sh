@@ -53,7 +53,7 @@ done
 for subject in folder/index.html folder empty.wasm; do refused estimate $subject; done
 refused bucket create photos
 refused deploy folder --public --yes
-refused run empty.wasm
+refused run --public empty.wasm
 refused node retire "${key[node]}"
 refused send declare.json
 refused send declare.json --direct

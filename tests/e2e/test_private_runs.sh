@@ -29,8 +29,8 @@ job=("$marker.py" --input input --dir in --env "NOTE=$marker" --data data)
 
 # ---- an exact run on drawn nodes ----
 
-refuses 1 "--on NODE or --on any" dsdn run --private "${job[@]}" -- "$marker"
-ends 0 dsdn run --private --on any --quiet --json "${job[@]}" -- "$marker"
+refuses 1 "choose who may read this run" dsdn run --quiet "${job[@]}" -- "$marker"
+ends 0 dsdn run --private --quiet --json "${job[@]}" -- "$marker"
 holds ".details | .output == \"6 $marker\n\" and (.readers | length) == 4 and (.workload.nodes | length) == 2 and .workload.nodes - .readers == []"
 says "operators of these nodes can read it: $(jq -r '.details.readers[0][:16]' out)" err
 says "it ran privately on 2 nodes: $(jq -r '.details.workload.nodes[0][:16]' out)" err
@@ -110,11 +110,11 @@ until_says "its machine is not in this node's catalog" "$dev/node-$reader.log"
 link=-Wl,--stack-first,-z,stack-size=1048576
 succeeds clang --target=wasm32-wasi --sysroot=/usr $link -o probe.wasm "$root/tests/wasi/probe.c"
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib $link,--no-entry -o words.wasm "$root/docs/examples/guest/words.c"
-dsdn run probe.wasm --local --seed 1 --env "NOTE=$marker" -- world >expected
-ends 0 dsdn run probe.wasm --private --yes --seed 1 --env "NOTE=$marker" -- world
+dsdn run probe.wasm --local --seed 1 --time 5 --env "NOTE=$marker" -- world >expected
+ends 0 dsdn run probe.wasm --private --yes --seed 1 --time 5 --env "NOTE=$marker" -- world
 cmp -s out expected || fail "a private WASI program prints $(cat out)"
-ends 0 dsdn run probe.wasm --on any -- world
-! dsdn run probe.wasm --local -- world | cmp -s - out || fail "the random bytes of a private run are predictable"
+ends 0 dsdn run probe.wasm --on any --time 5 -- world
+! dsdn run probe.wasm --local --time 5 -- world | cmp -s - out || fail "the random bytes of a private run are predictable"
 on 0 "$reader" probe.wasm --data data -- append /data/old x
 holds '.details.workload.kind == "image"'
 on 6 "$reader" probe.wasm --data data -- crash /data/old
@@ -125,18 +125,25 @@ ends 0 dsdn run words.wasm --local --input input --store first --store-after exp
 ends 0 dsdn run words.wasm --on any --nodes 1 --input input --store first --store-after store
 cmp -s store expected || fail "the store of a bare module differs"
 
-# ---- it asks once ----
+# ---- on a terminal it asks who may read it; test_privacy has the question about an operator ----
 
-reply() { echo "$1" | script -qec "dsdn run words.wasm --private" /dev/null >out; }
-! reply n || fail "it ran without consent"
-says "nothing was sent"
-reply y || fail "it did not run with consent: $(cat out)"
-says "could read your program and data"
-ends 0 dsdn run words.wasm --private
+reply() { echo "$1" | script -qec "dsdn run words.wasm --input input" /dev/null >out; }
+! reply y || fail "it ran without an audience"
+says "nothing was run"
+reply private || fail "it did not run with an answer: $(cat out)"
+says "Who may read the program"
+says "it ran privately on 2 nodes"
 
-# ---- nothing remains, even after a crash ----
+# ---- only rented slots keep layers, and nothing remains after a crash ----
 
-await has_no_traces || fail "the marker is in $(traces)"
+sellers=()
+for n in 1 2 3 4 5; do
+    dsdn-replay query "$dev/coordinator/log" --require authorised --table contract --format ndjson --quiet | grep -q "$(id_of $n)" && sellers+=("$n")
+done
+has_traces_only_in_slots() { ! traces | grep -qvE "/node-($(IFS='|' && echo "${sellers[*]}"))/layers/"; }
+await has_traces_only_in_slots || fail "the marker is in $(traces)"
+for n in "${sellers[@]}"; do control kill "$n" && control again "$n"; done
+await has_no_traces || fail "after a restart, the marker is in $(traces)"
 on 0 "$reader" ./echo --no-wait --seconds 600
 await has_traces || fail "the search does not find the layer of a running program"
 control kill "$reader"

@@ -73,7 +73,7 @@ head -c 100000 /dev/urandom >stranger/file
 run_step "dsdn upload file && dsdn get file -o copy && cmp file copy" stranger
 # A module whose dsdn_run returns 0.
 printf '\0asm\1\0\0\0\1\5\1\140\0\1\177\3\2\1\0\5\3\1\0\1\7\14\1\10dsdn_run\0\0\12\6\1\4\0\101\0\13' >stranger/zero.wasm
-run_step "dsdn run zero.wasm" stranger
+run_step "dsdn run --public zero.wasm" stranger
 
 echo "$SECONDS s: a lost host"
 destroy v1

@@ -64,7 +64,7 @@ tar --format=ustar -C root -cf tool.tar .
 refuses 1 "--steps has no effect" dsdn run tool --local --input add --steps 5
 cp tool foreign && printf '\363' | dd of=foreign bs=1 seek=18 conv=notrunc status=none # RISC-V
 refuses 4 "built for another processor: this machine runs" dsdn run foreign --local
-refuses 4 "nodes run only x86-64 programs" dsdn run foreign
+refuses 4 "nodes run only x86-64 programs" dsdn run --public foreign
 if can_run "a Go program" go; then
     printf 'package main\nfunc main() { c := make(chan int); go func() { c <- 42 }(); println(<-c) }\n' >main.go
     # Compiling the runtime takes 15 s, so it is cached beside the C objects.
@@ -76,7 +76,7 @@ fi
 
 # ---- by nodes
 "$run" start >out 2>err || fail "start: $(cat err)"
-first() { [ "$(dsdn run tool --input add -q 2>err)" = 42 ]; }
+first() { [ "$(dsdn run --public tool --input add -q 2>err)" = 42 ]; }
 await first || fail "run: $(cat err; dsdn status)" # once the log knows which nodes take such programs
 ends 0 dsdn estimate dynamic # it may be meant for storing
 says "cannot run   the binary is not static" out
@@ -96,12 +96,12 @@ refuses 1 "needs a program" dsdn estimate tool.c --measure
 
 # order WORD OPTION...: orders it, and remembers its number.
 order() {
-    dsdn run tool --input "$1" --no-wait -q "${@:2}" >"$1.number" 2>err || fail "$1: $(cat err)"
+    dsdn run --public tool --input "$1" --no-wait -q "${@:2}" >"$1.number" 2>err || fail "$1: $(cat err)"
 }
 status_says() { dsdn status "$(cat "$1.number")" -q >status && grep -q "$2" status; }
 # ends_so WORD TEXT: what a user is told about it.
 ends_so() {
-    await status_says "$1" "done by nodes" || fail "$1 has no result: $(dsdn status)"
+    await status_says "$1" "failed on nodes" || fail "$1 has no result: $(dsdn status)"
     dsdn result "$(cat "$1.number")" -q >out 2>err
     [ $? = 6 ] && grep -q "the program $2" err && [ ! -s out ] || fail "$1: $(cat out err)"
 }
@@ -117,7 +117,7 @@ ends_so fork "used up its time"
 
 # ---- they are paid for what it took
 await status_says loop "costs 0" || fail "nobody is paid: $(cat status)"
-grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of CPU time, 0 bytes of output" status || fail "status: $(cat status)"
+grep -q "failed on nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of CPU time, 0 bytes of output" status || fail "status: $(cat status)"
 two_paid() { # the coordinator reads the log in its own time
     paid=$(dsdn-replay query network/coordinator/log --require authorised --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
     [ "$paid" = 2 ]

@@ -51,13 +51,14 @@ random 300K input
 ends 0 dsdn rent renew --days 365
 ends 0 dsdn upload input --public --copies 2
 before=$(rent .balance)
-ends 0 dsdn estimate echo.wasm --input input --json
+fixed=(--seed same --time 5) # so that later runs find their input stored
+ends 0 dsdn estimate echo.wasm --input input "${fixed[@]}" --json
 quoted=$(jq '.details | (.run_cost_max | tonumber) + (.run_files_cost | tonumber)' out)
-ends 0 dsdn run echo.wasm --input input
+ends 0 dsdn run --public echo.wasm --input input "${fixed[@]}"
 paid=$((before - $(rent .balance)))
 ((paid <= quoted && paid > quoted * 8 / 10)) || fail "the run cost $paid, and was quoted $quoted"
-for copies in 2 9; do ends 0 dsdn run echo.wasm --input input --copies $copies; done
-ends 0 dsdn run echo.wasm --input letter --copies 9
+for copies in 2 9; do ends 0 dsdn run --public echo.wasm --input input "${fixed[@]}" --copies $copies; done
+ends 0 dsdn run --public echo.wasm --input letter --copies 9
 lasts "" 365 365
 file_cnt() { dsdn list 2>/dev/null | wc -l; }
 [ "$(file_cnt)" = 3 ] || fail "the runs have left files: $(dsdn list)"
@@ -67,7 +68,7 @@ is_cleaned_up() { dsdn rent withdraw all >/dev/null 2>>cleaned && [ "$(rent '.wo
 await is_cleaned_up || fail "the files of the workloads stay: $(<cleaned)"
 says "came back" cleaned
 [[ $(rent .balance) -gt $before && $(file_cnt) = 3 ]] || fail "after cleaning up: $(dsdn rent) $(dsdn list)"
-ends 0 dsdn run echo.wasm --input input
+ends 0 dsdn run --public echo.wasm --input input "${fixed[@]}"
 
 # ---- a date that was asked for, and that is too expensive to keep ----
 ends 0 dsdn pay --yes "$(dsdn key poor.key)" 1

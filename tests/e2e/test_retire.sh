@@ -152,7 +152,7 @@ await complains || fail "no warning about the orphans: $(tail -3 b.log)"
 # ---- a package upgrade replaces the file of a running node ----
 install "$bin/dsdn-node" installed/new && mv installed/new installed/dsdn-node
 succeeds wat2wasm "$tests/wasm/seven.wat" -o seven.wasm
-timeout "$patience" dsdn run seven.wasm --copies 1 --no-wait >out 2>err || fail "dsdn run: $(cat err)"
+timeout "$patience" dsdn run --public seven.wasm --copies 1 --no-wait >out 2>err || fail "dsdn run: $(cat err)"
 computed() { curl -s -m "$patience" -o status "http://127.0.0.1:${http[b]}/status" && file_has '"done":1' status; }
 await computed || fail "no workload runs after the upgrade: $(tail -3 b.log)"
 

@@ -14,21 +14,27 @@ balance() { dsdn balance --json | jq -r .details.balance; }
 echo "== the SDK"
 echo 'import sys; print(input(), sys.argv[1])' >echo.py
 cat >use.py <<'END'
-import dsdn
+import sys, dsdn
 with dsdn.connect() as net:
-    print(net.run("echo.py", ["two"], input=b"one\n", mode="fast").wait().output.decode(), end="")
+    print(net.run("echo.py", ["two"], audience=sys.argv[1], input=b"one\n", mode="fast").wait().output.decode(), end="")
 END
-ends 0 env DSDN_SDK_LIBRARY="$library" PYTHONPATH="$root/sdks/python" PYTHONDONTWRITEBYTECODE=1 python3 use.py
-says "one two"
+sdk_runs() { # AUDIENCE
+    ends 0 env DSDN_SDK_LIBRARY="$library" PYTHONPATH="$root/sdks/python" PYTHONDONTWRITEBYTECODE=1 python3 use.py "$1"
+    says "one two"
+}
+sdk_runs public
+sdk_runs local
 
 echo "== a disagreement"
 echo 'import os; print("dice:"); print(os.urandom(16).hex()); open("/data/thrown", "w")' >dice.py
 mkdir kept && touch kept/old
-ends 3 dsdn run dice.py --fast --data kept
+ends 3 dsdn run --public dice.py --fast --data kept
 thrown=$(tail -1 out)
 for text in "first differ in line 2" ": $thrown" "was not repeated"; do says "$text" err; done
 [ "$(grep -oE ': [0-9a-f]{32}$' err | sort -u | wc -l)" = 2 ] || fail "two different lines are not shown: $(cat err)"
 [ ! -e kept/thrown ] || fail "a result that is not confirmed has replaced --data"
+is_timed() { [ -n "$(row '.state == 3 and (.second_cpu_ns // 0 | tonumber) > 0')" ]; }
+await is_timed || fail "the second node has stated no time: $(row true)"
 ends 3 dsdn run dice.py --fast --on any
 says "first differ in line 2" err
 
@@ -43,6 +49,10 @@ ends 0 dsdn send event.json
 ends 6 dsdn result "$(dsdn status --json | jq -r '.details.workloads[-1].id')"
 says "declined it; the fee was refunded" err
 [ $((before - $(balance))) -lt 1000000 ] || fail "it cost $((before - $(balance))) base units"
+
+echo "== the SDK, privately"
+sdk_runs private
+says "it ran privately on 2 nodes" err
 
 echo "== a deployment"
 mkdir large

@@ -32,7 +32,7 @@ is_billed() { dsdn status "$1" --json >out && jq -e .details.cost out >/dev/null
 
 ends_with() { # TEXT SCRIPT OPTION...
     local id most
-    ends 0 dsdn run "${@:2}" --no-wait
+    ends 0 dsdn run --public "${@:2}" --no-wait
     id=$(<out)
     most=$(sed -n 's/^at most \([0-9]*\)\.\([0-9]*\) tokens for the run.*/\1\2/p' err)
     [ -n "$id" ] || exit 1
@@ -40,7 +40,7 @@ ends_with() { # TEXT SCRIPT OPTION...
     ends 6 dsdn result "$id"
     says "$1" err
     await is_billed "$id" || { fail "$2 has no receipt"; return; }
-    holds '.details | .state == "done" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= '$((10#$most))
+    holds '.details | .state == "failed" and .attempts == 0 and (.nodes | length) == 2 and (.cost | tonumber) <= '$((10#$most))
 }
 
 ends_with "used up its 300000000 instructions (--seconds 3)" loop.py --seconds 3
@@ -53,14 +53,14 @@ for mode in --exact --fast; do
 done
 
 echo 'print(len(b"x" * (700 << 20)))' >large.py
-ends 0 dsdn run large.py --memory 2048
+ends 0 dsdn run --public large.py --memory 2048
 says 734003200
 
 echo 'import os; print(os.urandom(16).hex())' >dice.py
-ends 3 dsdn run dice.py --fast
+ends 3 dsdn run --public dice.py --fast
 for text in "results differ" "was not repeated" "--nodes 1"; do says "$text" err; done
-ends 0 dsdn run dice.py --fast --nodes 1
-ends 0 dsdn run dice.py --nodes 3
+ends 0 dsdn run --public dice.py --fast --nodes 1
+ends 0 dsdn run --public dice.py --nodes 3
 [[ $before = *,*,*,* && $(standing) = "$before" ]] || fail "the nodes' standing changed from $before to $(standing)"
 ends 0 dsdn get kept -o copy
 cmp -s kept copy || fail "the stored file differs"

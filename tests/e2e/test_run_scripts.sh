@@ -27,12 +27,13 @@ print("to the log", file=sys.stderr)
 END
 mkdir files && printf noted >files/note && printf fed >input
 probe=(probe.py --input input --dir files --env COLOR=red)
+fixed=(--seed same --time 1800000000)
 ends 0 dsdn image list --json
 holds '.details.bases == []'
-ends 0 dsdn run "${probe[@]}" -- one "two words"
+ends 0 dsdn run --public "${probe[@]}" "${fixed[@]}" -- one "two words"
 [ $failed = 0 ] || exit 1
 says "['one', 'two words'] fed red noted"
-for text in "publishing the base python" "this run is public" "ran on nodes" "(exact, public)" "to the log"; do says "$text" err; done
+for text in "publishing the base python" "ran on nodes" "(exact, public)" "to the log"; do says "$text" err; done
 mv out first
 id=$(sed -n 's/^workload //p' err)
 ends 0 dsdn status "$id" --json
@@ -40,13 +41,22 @@ holds '.details | .kind == "image" and .mode == "exact" and .program == "probe.p
 count=$(jq .details.instructions out)
 ends 0 dsdn logs "$id"
 says "to the log"
-ends 0 dsdn run --local "${probe[@]}" -- one "two words"
+ends 0 dsdn run --local "${probe[@]}" "${fixed[@]}" -- one "two words"
 says "ran on this machine (exact, nothing uploaded): $count instructions" err
 cmp -s out first || fail "the local run differs"
 ends 0 dsdn init --home stranger --join "$(<"$dev/ticket")"
 ends 0 env XDG_CACHE_HOME="$work/cache" dsdn run --repeat "$id" --home stranger --json -o repeated
 holds ".details.matches and .details.steps == $count"
 cmp -s repeated first || fail "the repeated run differs"
+echo 'import os, time; print(int(time.time()), os.urandom(16).hex())' >fresh.py
+before=$(date +%s)
+ends 0 dsdn run fresh.py --public --json -o fresh
+read -r clock random <fresh
+((before <= clock && clock <= $(date +%s) + 10)) || fail "the clock of a script starts at $clock, and not at $before"
+ends 0 dsdn run --repeat "$(jq -r .details.workload.id out)"
+cmp -s out fresh || fail "the repeated run has another seed or time"
+ends 0 dsdn run fresh.py --local
+! grep -q "$random" out || fail "two runs of a script have the same random bytes"
 ends 0 dsdn init --home reader --join "$(<"$dev/ticket")"
 ends 0 dsdn image list --home reader --json
 holds '[.details.bases[].name] == ["python"] and [.details.machines[].memory_mib] == [512]'
@@ -56,23 +66,23 @@ is_billed() { dsdn status "$id" --json | jq -e .details.cost >/dev/null; }
 await is_billed || fail "the run has no receipt"
 before=$(balance)
 mkdir -p broken && echo '{' >broken/index.json
-refuses 1 "cannot be auctioned" dsdn run probe.py --auction
-refuses 1 "at most --memory 2048" dsdn run probe.py --memory 3000
-refuses 1 "--fee must be at least" dsdn run probe.py --fee 0.001
-refuses 6 "no node accepts --memory 9000" dsdn run probe.py --fast --memory 9000 --timeout 3
-refuses 2 'no base "ruby"' dsdn run probe.py --base ruby
-refuses 6 "Nothing was paid" dsdn run probe.py --home stranger
-! dsdn run oci:broken 2>err || fail "a malformed image was accepted"
+refuses 1 "cannot be auctioned" dsdn run --public probe.py --auction
+refuses 1 "at most --memory 2048" dsdn run --public probe.py --memory 3000
+refuses 1 "--fee must be at least" dsdn run --public probe.py --fee 0.001
+refuses 6 "no node accepts --memory 9000" dsdn run --public probe.py --fast --memory 9000 --timeout 3
+refuses 2 'no base "ruby"' dsdn run --public probe.py --base ruby
+refuses 6 "Nothing was paid" dsdn run --public probe.py --home stranger
+! dsdn run --public oci:broken 2>err || fail "a malformed image was accepted"
 [ "$(balance)" = "$before" ] || fail "a refused run changed the balance"
 
 # ---- a traceback, and /data
 echo 'import missing_package' >faulty.py
-ends 6 dsdn run faulty.py --fast
+ends 6 dsdn run --public faulty.py --fast
 says ModuleNotFoundError err
 says "requirements.txt" err
 echo 'open("/data/marks", "a").write("x"); print(open("/data/marks").read())' >mark.py
-ends 0 dsdn run mark.py --fast --store-after store
-ends 0 dsdn run mark.py --store store
+ends 0 dsdn run --public mark.py --fast --store-after store
+ends 0 dsdn run --public mark.py --store store
 says xx
 
 # ---- after an edit, only the script travels
@@ -83,11 +93,11 @@ holds '.details.size > 0 and .details.mode == null'
 ends 0 dsdn estimate numeric/sum.py --exact --json
 holds '.details.mode == "exact" and .details.upload_bytes > 10000000'
 empty=$(stored_bytes)
-ends 0 dsdn run numeric/sum.py
+ends 0 dsdn run --public numeric/sum.py
 says 45
 once=$(stored_bytes)
 sed -i s/10/11/ numeric/sum.py
-ends 0 dsdn run numeric/sum.py --fast
+ends 0 dsdn run --public numeric/sum.py --fast
 says 55
 twice=$(stored_bytes)
 echo "NumPy: $((once - empty)) bytes, and $((twice - once)) after an edit"
@@ -97,7 +107,7 @@ echo "NumPy: $((once - empty)) bytes, and $((twice - once)) after an edit"
 echo 'module.exports = (a) => a * 2' >double.js
 echo 'console.log(require("./double")(process.argv[2]))' >main.js
 ends 0 dsdn market order 1 --hours 24 --price 0.05 --images --yes --json
-ends 0 dsdn run main.js --fast --contract "$(jq -r '.details.list[0].id' out)" -- 21
+ends 0 dsdn run --public main.js --fast --contract "$(jq -r '.details.list[0].id' out)" -- 21
 says 42
 says "ran on node " err
 
@@ -106,26 +116,26 @@ succeeds dsdn image export python oci:image:latest
 echo 'GREETING = "hello from the image"' >greeting.py
 succeeds umoci insert --rootless --image image:latest greeting.py /opt/lib/greeting.py
 succeeds umoci config --image image:latest --config.env PYTHONPATH=/opt/lib --config.cmd cat --config.cmd /opt/lib/greeting.py
-ends 0 dsdn run oci:image:latest
+ends 0 dsdn run --public oci:image:latest
 says "hello from the image"
 mkdir based && echo 'import greeting; print(greeting.GREETING)' >based/greet.py
 ends 0 other image publish greeter oci:image:latest --json
 publisher=$(jq -r .details.publisher out)
-ends 0 dsdn run based/greet.py --fast --base "$publisher/greeter"
+ends 0 dsdn run --public based/greet.py --fast --base "$publisher/greeter"
 says "hello from the image"
 ends 0 other image delegate "$(dsdn image list --json | jq -r .details.publisher)" --json
-refuses 2 'no base "greeter"' dsdn run based/greet.py --base "$publisher/greeter"
+refuses 2 'no base "greeter"' dsdn run --public based/greet.py --base "$publisher/greeter"
 ends 0 other image delegate "$publisher"
 ends 0 other list
 ends 0 other delete "$(grep -o 'base-greeter-[0-9a-f]*' out)"
-refuses 6 "the base greeter is no longer stored" dsdn run based/greet.py --base "$publisher/greeter"
+refuses 6 "the base greeter is no longer stored" dsdn run --public based/greet.py --base "$publisher/greeter"
 refuses 6 "no longer stored" dsdn image list --image-publisher "$publisher"
 
 # ---- a model has its own defaults, and earns its royalty
 echo 'import random, sys; print(sys.argv[1].upper(), random.random())' >shout.py
 refuses 1 "--yes" dsdn market publish shout.py --name shout
 ends 0 other market publish shout.py --name shout --royalty 0.5 --fast --nodes 1 --seconds 100 --yes
-ends 0 dsdn run --model "$(dsdn market models --json | jq -r '.details.list[0].id')" --json -- quiet
+ends 0 dsdn run --public --model "$(dsdn market models --json | jq -r '.details.list[0].id')" --json -- quiet
 holds '.details | (.output | startswith("QUIET")) and (.workload | .mode == "fast" and (.nodes | length) == 1 and .steps_max == 100000000000)'
 has_earned() { dsdn market models --json | jq -e '.details.list[0].earned == "50000000"' >/dev/null || { nap 2 && false; }; }
 await has_earned || fail "the model earned no royalty"

@@ -22,7 +22,7 @@ launch node dsdn-node run --data node --da "$url" --token-file token.read --coor
 until_says "this node is registered to run" node.log
 
 echo 2 >a.txt
-succeeds as buyer multiply a.txt a.txt --copies 1
+succeeds as buyer multiply --public a.txt a.txt --copies 1
 await row_is receipt '.kind == 2 and .state == 2' || fail "there is no receipt to claim: $(rows receipt)"
 receipt=$(rows receipt | jq -r 'select(.kind == 2) | .receipt')
 

@@ -34,7 +34,7 @@ contract=$(rows contract | jq -r .contract)
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$guest"
 echo "one two three" >text
 dsdn run words.wasm --local --input text >expected 2>/dev/null
-as buyer run words.wasm --input text --contract "$contract" --copies 1 >answer 2>err || fail "the workload does not run: $(cat err)"
+as buyer run --public words.wasm --input text --contract "$contract" --copies 1 >answer 2>err || fail "the workload does not run: $(cat err)"
 cmp -s expected answer || fail "the answer differs: $(cat answer)"
 row_is workload ".contract == \"$contract\" and .state == 2 and .escrow == \"0\"" || fail "not in the contract: $(rows workload)"
 
@@ -107,7 +107,7 @@ operator "Bid in auctions" 5
 says '"OFF"'
 operator "Bid in auctions" 2
 # A slow machine may miss the time for bids.
-is_won() { as buyer run words.wasm --input text --auction --fee 1 --copies 1 --json >won 2>err; }
+is_won() { as buyer run --public words.wasm --input text --auction --fee 1 --copies 1 --json >won 2>err; }
 await is_won || fail "the node wins no auction: $(cat won err)"
 operator "Bid in auctions" 3
 lists_as_shown "Bid in auctions" 1 2,3

@@ -82,7 +82,7 @@ if can_run "workloads" wasi; then
     refuses 1 "would replace the program" dsdn run cat.wasm --local -o cat.wasm
     ! dsdn run cat.wasm fail --local --input body -o body 2>err && [ -s body ] || fail "a failed run replaced its input"
     refuses 1 "your secret key" dsdn run cat.wasm --local -o "$DSDN_HOME/key"
-    refuses 1 "is not published" dsdn run cat.wasm --input "$DSDN_HOME/key"
+    refuses 1 "is not published" dsdn run --public cat.wasm --input "$DSDN_HOME/key"
 fi
 
 # ---- the key is neither replaced nor published ----
@@ -106,7 +106,7 @@ cmp -s published/mine "$DSDN_HOME/key" || fail "the key is lost"
 ends 0 dsdn upload site/other.key
 DSDN_KEY_GUARD=off ends 0 dsdn upload site/other.key --public
 echo TOKEN=at-home-1 >site/.env
-refuses 1 "the input has the value of TOKEN" dsdn run site/index.html --input <(echo at-home-1)
+refuses 1 "the input has the value of TOKEN" dsdn run --public site/index.html --input <(echo at-home-1)
 printf '\xef\xbb\xbf\r\n{"kty": "RSA", "e": "AQAB", "n": "%0683d", "d": "%0683d"}\r\n' 1 2 >arweave.json
 refuses 1 "holds a secret key" dsdn upload arweave.json --public
 printf '{"keys": [{"kty": "RSA", "e": "AQAB", "n": "%0683d"}]}\n' 1 >jwks.json

@@ -75,7 +75,7 @@ await repaired || fail "node 3 does not fetch its replicas: $(tail -3 network/no
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first,-z,stack-size=1048576 -o words.wasm \
     "$source_dir/docs/examples/guest/words.c"
 echo "one two three" >input
-ends 0 dsdn run words.wasm --input input --timeout "$patience"
+ends 0 dsdn run --public words.wasm --input input --timeout "$patience"
 says "3 words"
 ends 0 dsdn delete one --timeout "$patience"
 

@@ -71,13 +71,33 @@ same data native
 same out native.files
 
 # ---- time and random bytes; the key stream is that of RFC 8439, appendix A.1
-probe 0 world
+declare -A streams
+for _ in 1 2; do
+    before=$(date +%s)
+    probe 0 world
+    read -r clock _ _ stream <out
+    ((before <= ${clock%.*} && ${clock%.*} <= $(date +%s))) || fail "the clock starts at $clock, and not at $before"
+    streams[$stream]=
+done
+[ ${#streams[@]} = 2 ] || fail "two runs have the same random bytes"
+probe 0 --seed abc world
+read -r clock _ _ seeded <out
+((${clock%.*} >= before)) || fail "--seed also fixes the clock, at $clock"
+probe 0 --time 1000 world
+read -r clock _ _ stream <out
+[[ $clock = 1000.000001 && $stream != "$seeded" && ! -v streams[$stream] ]] || fail "--time alone: $(cat out)"
+# An envelope that release 0.5.0 has stored keeps its seed of zeros and its date.
+ends 0 dsdn link probe.wasm -o linked.wasm
+{ printf '\0DSDWASI\1\0\0\0\0\0\0\0\0\0\xfa\xed\x51\x72\x86\x18' && head -c 32 /dev/zero &&
+    printf '\2\0\0\0\x08\0\0\0' && head -c 16 /dev/zero && printf 'p\0world\0'; } >stored
+ends 0 dsdn run linked.wasm --local --input stored
 stream=76b8e0ada0f13d90405d6ae55386bd28bdd219b8a08ded1aa836efcc8b770dc7da41597c5157488d7724e03fb8d84a376a43b8f41518a11cc387b669b2ee6586
 prints "1767225600.000001 1767225600.000002 1767229200.000003 ${stream}9f07e7be5551387a"
 probe 0 --time 1000 --seed abc world
 key=$(printf abc | sha256sum)
 stream=$(head -c 72 /dev/zero | openssl enc -chacha20 -K "${key%% *}" -iv "$(printf %032d 0)" | od -An -v -tx1 | tr -d ' \n')
 prints "1000.000001 1000.000002 4600.000003 $stream"
+[ "$seeded" = "$stream" ] || fail "the random bytes of a seed depend on the time"
 
 # ---- standard error
 probe 0 complain
@@ -151,11 +171,11 @@ refuses 1 "are for WASI programs" dsdn run "$bin/vm_guest" --local -- argument
 "$run" start >log 2>&1 || { fail "the network did not start: $(tail -5 log)"; exit 1; }
 all_compute() { [ "$("$run" status | grep -c "computes WebAssembly$")" = 4 ]; }
 await all_compute || fail "which nodes compute: $("$run" status)"
-refuses 1 "contains the secret key" dsdn run probe.wasm --dir network/user
+refuses 1 "contains the secret key" dsdn run --public probe.wasm --dir network/user
 
 ends 0 dsdn estimate probe.wasm --data state --json -- append /data/log b
 cp out estimate
-ends 0 dsdn run probe.wasm --data state --json -- append /data/log b
+ends 0 dsdn run --public probe.wasm --data state --json -- append /data/log b
 cp out answer
 [ "$(jq .details.steps answer)" = "$(jq .details.steps_max estimate)" ] || fail "the estimate differs from the run: $(cat estimate answer)"
 jq -e '.details | .memory_bytes > 5 * 1048576 and .memory_bytes < 6 * 1048576 and .read_bytes > 100 and .written_bytes > 1024' estimate >log ||
@@ -170,7 +190,7 @@ says "again was left unchanged" err
 [ -e again/other ] || fail "result --data removed a file that the workload never had"
 
 for round in 1 2; do
-    ends 6 dsdn run "${count[@]}" --json -o remote.out -- "${arguments[@]}"
+    ends 6 dsdn run --public "${count[@]}" --seed same --time 5 --json -o remote.out -- "${arguments[@]}"
     same remote.out native.out
     says "$(<native.err)" err
     jq -r .details.workload.id out >id-$round
@@ -179,5 +199,18 @@ for round in 1 2; do
 done
 [ -s commitment-1 ] && ! cmp -s id-1 id-2 || fail "two workloads were expected: $(cat id-1 id-2)"
 same commitment-1 commitment-2
+
+# ---- each run on nodes has its own seed and time, and its stored files repeat it
+for round in 1 2; do
+    before=$(date +%s)
+    ends 0 dsdn run probe.wasm --public --json -o world-$round world
+    read -r clock _ _ stream <world-$round
+    [[ ${clock%.*} -ge $before && ! -v streams[$stream] ]] || fail "a run on a node has an old seed or time: $(cat world-$round)"
+    streams[$stream]=
+done
+ends 0 dsdn status "$(jq -r .details.workload.id out)" --json
+succeeds dsdn get "$(jq -r .details.input out)" -o envelope
+ends 0 dsdn run linked.wasm --local --input envelope
+same out world-2
 [ -z "$(find . -name '.dsdn-data-*')" ] || fail "a temporary folder was left behind"
 exit $failed

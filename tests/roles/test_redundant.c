@@ -24,7 +24,7 @@ static dsdn_outcome seal(int node, const struct said *s)
     uint8_t result[32];
     dsdn_work_seal(key_bytes(&chain, node), key, &found, result);
     return chain_event(&chain, node, dsdn_EVENT_redundant_result_posted,
-                       &(struct dsdn_ev_redundant_result_posted){key, result});
+                       &(struct dsdn_ev_redundant_result_posted){key, result, 0});
 }
 
 static void who_agrees_is_paid_at_once(void **unused)
@@ -196,7 +196,7 @@ static void strangers_have_nobody_walk(void **unused)
     const uint64_t hash = dsdn_key_hash(&s->hash_key, key, 32);
     struct dsdn_context c = {
         .state = s, .time_ms = chain.time_ms, .author = key_bytes(&chain, DAVE), .hash = &hash};
-    const struct dsdn_ev_redundant_result_posted e = {key, key};
+    const struct dsdn_ev_redundant_result_posted e = {key, key, 0};
     uint32_t row = dsdn_workload_find(s, key);
     double begun = cpu_ns();
     for (int i = 0; i < TIMES; i++) assert_int_equal(dsdn_work_further(s, row, chain.time_ms, further), 0);

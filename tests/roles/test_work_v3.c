@@ -31,7 +31,7 @@ static dsdn_outcome post_seal(int node, int maker, const struct said *s)
 {
     uint8_t result[32];
     sealed_by(maker, s, result);
-    return chain_event(&chain, node, dsdn_EVENT_redundant_result_posted, &(struct dsdn_ev_redundant_result_posted){key, result});
+    return chain_event(&chain, node, dsdn_EVENT_redundant_result_posted, &(struct dsdn_ev_redundant_result_posted){key, result, 0});
 }
 
 static dsdn_outcome give_up(int node)

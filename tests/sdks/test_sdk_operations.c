@@ -120,7 +120,9 @@ INSTEAD(int, deploy_project,
         o->stage(o->self, s, "");
         assert_true(progress_has(stages[s]));
     }
-    *run = (struct deploy_run){(uint8_t *)strdup(dir), (uint8_t *)strdup("log"), strlen(dir), .log_len = 3};
+    static struct dsdn_result result;
+    result = (struct dsdn_result){.output = (const uint8_t *)dir, .output_len = strlen(dir), .log = (const uint8_t *)"log", .log_len = 3};
+    *run = (struct deploy_run){.result = &result};
     return __wrap_deploy_find(a, o, d, why);
 }
 
@@ -301,7 +303,7 @@ static void run_options_are_passed_on(void **unused)
         "'id':",
         call_with(
             "run",
-            "{'program':'p','nodes':2,'steps':3,'seconds':4,'processes':5,'memory':6,'max_fee':7,'copies':8,"
+            "{'audience':'public','program':'p','nodes':2,'steps':3,'seconds':4,'processes':5,'memory':6,'max_fee':7,'copies':8,"
             "'days':9,'time':10,'seed':'s','args':['a','b','c'],'env':{'E':''},'dirs':['d','e']}",
             "in"));
     assert_true(o->nodes == 2 && o->steps == 3 && o->seconds == 4 && o->processes == 5 && o->memory_mb == 6 &&
@@ -313,7 +315,7 @@ static void run_options_are_passed_on(void **unused)
     for (int i = 0; i < 4; i++) {
         mock.rc = i & 1 ? DSDN_E_IO : DSDN_OK;
         mock.workload[0] = i & 2;
-        assert_int_equal(call("run", "{'program':'p','input_path':'i'}"), mock.rc);
+        assert_int_equal(call("run", "{'audience':'public','program':'p','input_path':'i'}"), mock.rc);
         assert_true(*o->input == 'i' && !o->input_bytes && result_has("may still run") == (i == 3));
     }
 }
@@ -326,23 +328,28 @@ static void a_run_with_a_secret_is_refused_unless_it_is_allowed(void **unused)
     static struct dsdn unopened;
     static const char key[] = "-----BEGIN PRIVATE KEY-----";
     const struct dsdn_run_options run = {
-        .struct_size = sizeof run, .program = "p", .input_bytes = key, .input_len = strlen(key)};
+        .struct_size = sizeof run, .program = "p", .input_bytes = key, .input_len = strlen(key), .is_public = true};
     uint8_t workload[32];
     (void)unused;
     assert_int_equal(__real_dsdn_run_workload(&unopened, &run, workload, &why), DSDN_E_USAGE);
     assert_true(strstr(why.message, "the input: it seems to hold keys") && strstr(why.message, "allow_secrets"));
-    returns("", call_with("run", "{'program':'p'}", key));
+    returns("", call_with("run", "{'audience':'public','program':'p'}", key));
     assert_false(mock.run.allow_secrets);
-    returns("", call_with("run", "{'program':'p','allow_secrets':true}", key));
+    returns("", call_with("run", "{'audience':'public','program':'p','allow_secrets':true}", key));
     assert_true(mock.run.allow_secrets);
 }
 
-static void options_of_images_need_one(void **unused)
+static void options_must_suit_the_audience_and_the_program(void **unused)
 {
     (void)unused;
-    reports(USAGE, "is for scripts and images", call("run", "{'program':'p.wasm','mode':'fast'}"));
-    reports(USAGE, "is for Python scripts", call("run", "{'program':'oci:p','requirements':'r'}"));
-    reports(USAGE, "must be exact or fast", call("run", "{'program':'oci:p','mode':'slow'}"));
+    mock.run.program = NULL;
+    reports(USAGE, "must say who may read the run", call("run", "{'program':'p'}"));
+    reports(USAGE, "is for private runs", call("run", "{'audience':'public','program':'p','on':['any']}"));
+    reports(USAGE, "is for runs on nodes", call("run", "{'audience':'local','program':'p','nodes':2}"));
+    assert_null(mock.run.program);
+    reports(USAGE, "is for scripts and images", call("run", "{'audience':'public','program':'p.wasm','mode':'fast'}"));
+    reports(USAGE, "is for Python scripts", call("run", "{'audience':'public','program':'oci:p','requirements':'r'}"));
+    reports(USAGE, "must be exact or fast", call("run", "{'audience':'public','program':'oci:p','mode':'slow'}"));
 }
 
 static struct dsdn_row_workload *add_workload(void)
@@ -437,7 +444,7 @@ static void failures_of_the_client_are_passed_on_with_their_stage(void **state)
         {"upload", "{'path':'key-2'}", "", "'uploading','percent':95"},
         {"download", "{'name':'a'}", "", "'downloading','percent':99"},
         {"remove", "{'name':'a'}", "", "'starting'"},
-        {"run", "{'program':'p'}", "", "'submitting','percent':50"},
+        {"run", "{'audience':'public','program':'p'}", "", "'submitting','percent':50"},
         {"wait", "{'workload':'ab'}", "", "'downloading','percent':99"},
         {"deploy", "{'path':'p','name':'n'}", "", "'running','percent':80"},
         {"status", "{'deployment':'d'}", "", "'starting'"}};
@@ -468,7 +475,7 @@ int main(void)
         TEST(file_options_are_passed_on),
         TEST(run_options_are_passed_on),
         TEST(a_run_with_a_secret_is_refused_unless_it_is_allowed),
-        TEST(options_of_images_need_one),
+        TEST(options_must_suit_the_audience_and_the_program),
         TEST(waiting_times_out_in_each_state_and_checks_the_result),
         TEST(deployments_and_workloads_have_a_status),
         TEST(progress_stays_within_its_stage_and_a_hundred_warnings_are_kept),

@@ -195,7 +195,7 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
         {"sync", " source destination delete checksum dry_run no_ignore exclude_from exclude public cipher "
                  "copies days force allow_secrets "},
         {"flush", " force "},
-        {"run", " program input_path args env dirs seed time nodes steps seconds processes memory copies "
+        {"run", " program audience on input_path args env dirs seed time nodes steps seconds processes memory copies "
                 "days max_fee mode requirements base image_publisher allow_secrets "},
         {"wait", " workload check "},
         {"cancel", " workload "},

@@ -42,7 +42,7 @@ static struct {
     struct dsdn_wasi_linked module;
     size_t arrived; /* bytes of the module */
     ssize_t beyond; /* what reading further returns */
-    uint64_t now_ms, cpu_ms, cpu_step_ms;
+    uint64_t now_ms, time_ms, cpu_ms, cpu_step_ms;
     uint8_t body_hash[32];
     char lines[2048];
 } t;
@@ -165,7 +165,7 @@ INSTEAD(uint64_t, clock_ticks, (void))
 
 INSTEAD(uint64_t, clock_time, (void))
 {
-    return 1;
+    return t.time_ms;
 }
 
 INSTEAD(int, clock_gettime, (clockid_t id, struct timespec *now))
@@ -252,6 +252,7 @@ static int begin(void **unused)
     memset(&t, 0, sizeof t);
     t.head = (struct dsdn_http_head){"POST", "/api/x?secret", t.headers, 0};
     t.now_ms = 100000;
+    t.time_ms = 1;
     open_with_rate(0);
     deploy("first", "");
     return 0;
@@ -268,11 +269,42 @@ static int end(void **unused)
     return 0;
 }
 
+static const char *header_of(const struct request *q, const char *name, char value[65])
+{
+    const char *line = strstr(q->answer, name);
+    assert_non_null(line);
+    assert_int_equal(sscanf(line + strlen(name), "%64s", value), 1);
+    return value;
+}
+
+static void each_request_has_its_own_seed_unless_an_option_fixes_it(void **unused)
+{
+    char first[65], second[65], seed[65];
+    (void)unused;
+    t.time_ms = 1800000000999;
+    const struct request *q = run("\n");
+    expect(q, 200, "DSDN-Time: 1800000000\n");
+    assert_int_equal(strlen(header_of(q, "DSDN-Seed: ", seed)), 64);
+    header_of(q, "DSDN-Input: ", first);
+    t.headers[0] = (struct dsdn_pair){"DSDN-Seed", seed};
+    t.headers[1] = (struct dsdn_pair){"DSDN-Time", "5"};
+    q = run("\n");
+    expect(q, 200, "DSDN-Time: 1800000000\n");
+    assert_string_not_equal(header_of(q, "DSDN-Seed: ", second), seed);
+    assert_string_not_equal(header_of(q, "DSDN-Input: ", second), first);
+
+    handlers_close(t.h);
+    assert_int_equal(handlers_open(&(struct handlers_options){.run_seed = seed, .run_start_s = 1800000000}, &t.h, NULL), DSDN_OK);
+    t.time_ms += 5000;
+    assert_string_equal(header_of(run("\n"), "DSDN-Input: ", second), first);
+}
+
 static void a_response_can_be_repeated(void **unused)
 {
     static const char output[] = "Status: 201\nContent-Type: a/b\nServer: x\n\nhello";
-    char input[80] = "DSDN-Input: ";
+    char input[80] = "DSDN-Input: ", seed[65], time[65];
     (void)unused;
+    t.time_ms = 1800000000999;
     const struct request *q = run(output);
     expect(q, 201, "Vary: DSDN-Show\nDSDN-Program: ");
     expect(q, 201, "X-Content-Type-Options: nosniff\nCache-Control: no-store\na/b [hello]");
@@ -280,9 +312,16 @@ static void a_response_can_be_repeated(void **unused)
     assert_non_null(strstr(t.lines, " steps; a handler cannot set the header Server|Status: 201|"));
     expect(run("Status: 304\n\n"), 304, "not modified");
     t.headers[0] = (struct dsdn_pair){"DSDN-Show", "input"};
+    t.headers[1] = (struct dsdn_pair){"DSDN-Seed", header_of(q, "DSDN-Seed: ", seed)};
+    t.headers[2] = (struct dsdn_pair){"DSDN-Time", header_of(q, "DSDN-Time: ", time)};
+    t.time_ms += 5000;
     expect(ask(1, 1, output), 200, "no-store\napplication/octet-stream");
     dsdn_hex_encode(t.body_hash, 32, input + strlen(input));
     expect(q, 201, input);
+    for (const char *const *wrong = (const char *const[]){"", "0", "-1", "5s", "9000000001", NULL}; *wrong; wrong++) {
+        t.headers[2].value = *wrong;
+        expect(ask(1, 1, output), 400, "DSDN-Time must be");
+    }
     t.headers[0].value = "program";
     expect(ask(1, 1, ""), 200, "exactly [.dsdn/handler.wasm]");
     t.headers[0].value = "other";
@@ -552,6 +591,7 @@ static void the_rate_limit_gets_the_seed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(each_request_has_its_own_seed_unless_an_option_fixes_it),
         TEST(a_response_can_be_repeated),
         TEST(a_failed_run_gives_502),
         TEST(without_a_handler_the_path_is_a_file),

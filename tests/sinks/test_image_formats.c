@@ -72,7 +72,7 @@ static void a_manifest_beyond_the_limits_is_refused(void **unused)
 #define REFUSED(change, code)                                                                                \
     (m = sample, (change), assert_int_equal(dsdn_image_manifest_write(&m, &bytes, &len, NULL), DSDN_E_##code))
     REFUSED(m.layer_cnt = 0, MALFORMED);
-    REFUSED(m.layer_cnt = 5, TOO_LARGE);
+    REFUSED(m.layer_cnt = DSDN_IMAGE_LAYERS_MAX + 1, TOO_LARGE);
     REFUSED(m.layers[0].size += 4096, TOO_LARGE);
     REFUSED(m.layers[1].size = 0, MALFORMED);
     REFUSED(m.layers[1].size++, MALFORMED);

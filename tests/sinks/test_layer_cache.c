@@ -73,6 +73,22 @@ static void a_private_layer_needs_its_key_and_goes_with_its_last_user(void **unu
     assert_int_equal(e->state, DSDN_CACHED_OBSOLETE);
 }
 
+static void a_slot_keeps_a_private_layer_until_its_contract_ends(void **unused)
+{
+    (void)unused;
+    struct dsdn_cached *e = fill(pin(1, 1, 7)), *incomplete = pin(2, 2, 7);
+    e->contract[0] = incomplete->contract[0] = 1;
+    dsdn_layer_cache_unpin(e, 1);
+    dsdn_layer_cache_unpin(incomplete, 1);
+    assert_int_equal(incomplete->state, DSDN_CACHED_OBSOLETE);
+    assert_ptr_not_equal(pin(1, 1, 8), e);
+    assert_ptr_equal(pin(1, 1, 7), e);
+    dsdn_layer_cache_unpin(e, 2);
+    assert_int_equal(e->state, DSDN_CACHED_VERIFIED);
+    dsdn_layer_cache_end_contract(e);
+    assert_int_equal(e->state, DSDN_CACHED_OBSOLETE);
+}
+
 static void the_least_recently_used_goes_first(void **unused)
 {
     (void)unused;
@@ -112,6 +128,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {TEST(only_a_complete_entry_serves_another_object),
                                        TEST(a_private_layer_needs_its_key_and_goes_with_its_last_user),
+                                       TEST(a_slot_keeps_a_private_layer_until_its_contract_ends),
                                        TEST(the_least_recently_used_goes_first),
                                        TEST(only_complete_public_files_survive_a_crash)};
     return cmocka_run_group_tests(tests, NULL, NULL);

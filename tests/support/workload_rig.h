@@ -243,9 +243,28 @@ static inline void declare_worker(int node, bool programs, uint16_t cpu, uint32_
     rig_event(node, dsdn_EVENT_worker_declared, &e);
 }
 
+static inline void recommend(int number, bool is_listed)
+{
+    char name[dsdn_sys_KEY_LEN_parameter] = "";
+    struct dsdn_state *s = rig_state();
+    dsdn_operator_parameter(rig_key(OPERATOR_0 + number), name);
+    succeeds(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_parameter], 1, no_error()));
+    uint32_t row = dsdn_sys_parameter_find(s, (const uint8_t *)name);
+    if (row == DSDN_NO_ROW) row = dsdn_sys_parameter_insert(s, (const uint8_t *)name);
+    dsdn_sys_parameter_edit(s, row)->value = is_listed;
+    dsdn_state_settle(s);
+}
+
+static inline void recommend_only(unsigned set)
+{
+    for (int i = 0; i < NODES; i++) recommend(i, set >> i & 1);
+}
+
 static inline int run(const struct dsdn_run_options *options)
 {
-    return dsdn_run_workload(rig.client, options, key, no_error());
+    struct dsdn_run_options in_public = *options;
+    in_public.is_public = true;
+    return dsdn_run_workload(rig.client, &in_public, key, no_error());
 }
 
 static inline const struct dsdn_row_workload *workload(void)
@@ -276,7 +295,9 @@ static inline int taken(const struct dsdn_run_options *options)
 
 static inline int run_on(struct work_terms terms, const struct dsdn_run_options *options)
 {
-    return client_run_on_terms(rig.client, options, &terms, key, no_error());
+    struct dsdn_run_options chosen = *options;
+    chosen.is_public = !terms.privacy;
+    return client_run_on_terms(rig.client, &chosen, &terms, key, no_error());
 }
 
 static inline int cancel(void)

@@ -245,7 +245,7 @@ static bool count_row(void *self, const char *json, size_t len)
 
 static void workloads_run_and_tables_are_read(void **unused)
 {
-    const struct dsdn_run_options run = {.struct_size = sizeof run, .program = arguments[3], .input = arguments[4]};
+    const struct dsdn_run_options run = {.struct_size = sizeof run, .program = arguments[3], .input = arguments[4], .is_public = true};
     struct dsdn_result *result;
     uint8_t workload[32];
     char key[65];

@@ -166,6 +166,8 @@ void seals_forgotten(struct fact *workload)
 {
     static const char *const columns[] = {"second", "second_result", "second_operator", "third", "third_result", "third_operator"};
     for (size_t i = 0; i < sizeof columns / sizeof *columns; i++) put_zero(workload, columns[i]);
+    set(workload, "second_cpu_ns", 0);
+    set(workload, "third_cpu_ns", 0);
 }
 
 static bool can_agree(const struct fact *workload)
@@ -214,6 +216,7 @@ verdict redundant_result_posted_v3(struct twin *t)
     put_bytes(workload, third ? "third" : "second", t->author, 32);
     put_bytes(workload, third ? "third_result" : "second_result", bytes(t, "result"), 32);
     put_bytes(workload, third ? "third_operator" : "second_operator", operator, 32);
+    set(workload, third ? "third_cpu_ns" : "second_cpu_ns", number(t, "cpu_ns"));
     release(workload, t->author);
     if (get(workload, "kind") == WEB_ASSEMBLY)
         answers_until(t, t->author, operator, later(attempt_due(workload), setting(t, "challenge_max_ms")));

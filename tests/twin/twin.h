@@ -309,6 +309,7 @@ enum {
 #define TWIN_SIGHTS_V8(X)                                                                                    \
     X(FROM_7, "a network upgraded from 7.0.0 to 8.0.0")                                                      \
     X(OPERATOR_WANTED, "a renewal wanted a node for its operator")                                           \
+    X(TIME_OUTVOTED, "the times of the other nodes changed the cost of a fast run")                           \
     X(REJECTION_REPEATED, "a rejected transaction was repeated under its reference")                         \
     X(REJECTED_AFTER_OFFER, "a reference remembered a rejection behind an offer of a fee")
 enum sight {

@@ -421,6 +421,7 @@ bool wild_next(struct wild *w, struct played_batch *b)
     change_terms(w);
     if (at_4(w)) wild_act(w);
     if (w->reaches_5 && at_5(w) && w->event_target != UINT32_MAX) wild_trade(w);
+    if (w->reaches_8) wild_differ(w);
     if (w->reaches_7) wild_replace(w);
     if (w->reaches_6) wild_keep(w);
     if (one_in(w, parameter(w, "gas_price_min") ? 150 : 300)) say_much(w);

@@ -9,4 +9,7 @@ void wild_plan_v8(struct wild *w);
 /* Gives references to the batch's transactions, and adds repetitions.  Fees are offered after that. */
 void wild_refer(struct wild *w);
 
+/* Submits fast runs, and lets their nodes state different results and times. */
+void wild_differ(struct wild *w);
+
 #endif

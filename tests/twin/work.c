@@ -53,6 +53,30 @@ static bool is_lenient(struct twin *t, const struct fact *workload)
     return v7(t) && get(workload, "kind") == KIND_IMAGE && get(workload, "pricing") == BY_TARIFF;
 }
 
+/* The highest stated time that more than half of the stated times reach. */
+static uint64_t time_used(const struct fact *workload, const struct fact *execution)
+{
+    uint64_t stated[3] = {get(execution, "instructions")}, used = 0;
+    uint32_t cnt = 1;
+    if (get(workload, "second_cpu_ns")) stated[cnt++] = get(workload, "second_cpu_ns");
+    if (get(workload, "third_cpu_ns")) stated[cnt++] = get(workload, "third_cpu_ns");
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint32_t reaching = 0;
+        for (uint32_t k = 0; k < cnt; k++) reaching += stated[k] >= stated[i];
+        if (2 * reaching > cnt) used = larger(used, stated[i]);
+    }
+    return used;
+}
+
+/* What all its nodes cost for this time, and `before` too, but at most `worth`. */
+static uint64_t cost_of_time(struct twin *t, const struct fact *workload, uint64_t time, uint64_t before, wide worth)
+{
+    wide each = (wide)larger(time, 1) * price_in_force(t, "cycle_price") / 1000000000;
+    if (each < least_reward(t)) each = least_reward(t);
+    wide all = before + each * get(workload, "replicas");
+    return (uint64_t)(all < worth ? all : worth);
+}
+
 /* It ends without a result. */
 void in_vain(struct twin *t, struct fact *workload, uint64_t state)
 {
@@ -66,10 +90,9 @@ void in_vain(struct twin *t, struct fact *workload, uint64_t state)
     uint64_t lost = get(workload, "kind") == KIND_WASM || get(workload, "kind") == KIND_MATRIX ? 0 : (uint64_t)(worth * get(workload, "tries") / TRIES);
     const struct fact *differing = get(workload, "kind") == KIND_IMAGE ? facts_by_id(&t->facts, "execution", workload->key.bytes) : NULL;
     if (differing) {
-        wide each = (wide)(get(differing, "instructions") ? get(differing, "instructions") : 1) * price_in_force(t, "cycle_price") / 1000000000;
-        if (each < least_reward(t)) each = least_reward(t);
-        wide all = lost + each * get(workload, "replicas");
-        lost = (uint64_t)(all < worth ? all : worth);
+        const uint64_t claimed = cost_of_time(t, workload, get(differing, "instructions"), lost, worth);
+        lost = cost_of_time(t, workload, time_used(workload, differing), lost, worth);
+        if (lost != claimed) saw(t, TIME_OUTVOTED);
     }
     less(workload, "escrow", lost);
     more(supply(t), "treasury", lost);

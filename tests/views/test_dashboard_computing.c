@@ -300,7 +300,7 @@ static void nodes_that_differ_are_shown(void **unused)
         shows("assigned -, - -");
         if (dsdn_work_further(s, dsdn_workload_find(s, key), chain.time_ms, further))
             gives(OK, chain_event(&chain, person_of_node(&chain, further[0]), dsdn_EVENT_redundant_result_posted,
-                                  &(struct dsdn_ev_redundant_result_posted){key, hash}));
+                                  &(struct dsdn_ev_redundant_result_posted){key, hash, 0}));
         struct dsdn_ev_execution_committed result = {.workload = key,
                                                      .input_hash = hash,
                                                      .output_hash = output,

@@ -7,6 +7,7 @@
 #include "roles/rent/queries.h"
 #include "roles/rent/rent.h"
 #include "roles/work/queries.h"
+#include "views/report_workload.h"
 #include "views/rewards.h"
 #include "views/why_money.h"
 
@@ -558,7 +559,12 @@ static void a_finished_workload_has_its_usage_and_cost(void **unused)
     PUT(execution, .workload = ID('W'), .instructions = 7000000, .output_bytes = 12);
     put_receipt(paid(receipt_in(0, DSDN_RECEIPT_COMPUTE)));
     WORKLOAD(.state = DSDN_WORK_DONE, .kind = DSDN_WORK_WASM, .steps_max = 7000000, .receipt = ID('R'), .done_ms = T(-5));
-    prints("#W  done by node #N/16: 7000000 steps, 12 bytes of output\n  costs 10.00000000 tokens\n  ended 2027-01-15 07:59:55 UTC  a.wasm < in\n");
+    prints("#W  ended on node #N/16: 7000000 steps, 12 bytes of output\n  costs 10.00000000 tokens\n  ended 2027-01-15 07:59:55 UTC  a.wasm < in\n");
+    const struct dsdn_row_workload seen = {.workload = ID('W'), .node = ID('N'), .state = DSDN_WORK_DONE, .kind = DSDN_WORK_WASM, .steps_max = 7000000};
+    report_workload_seen(report(), &seen, REPORT_SUCCEEDED, "", "");
+    mentions("done by node #N/16: 7000000 steps");
+    report_workload_seen(report(), &seen, REPORT_FAILED, "", "");
+    mentions("failed on node #N/16: 7000000 steps");
     WORKLOAD(.state = DSDN_WORK_DONE, .kind = DSDN_WORK_WASM, .steps_max = 6999999);
     mentions("reached its limit of 6999999 steps (--steps) on node #N/16");
     omits("costs");
@@ -617,7 +623,7 @@ static void reports_of_little_or_nothing(void **state)
     assert_true(rewards_write_lease(object(), rig.s, KEY_OF('P'), T(0)));
     writes("{'over':true}");
     WORKLOAD(.state = DSDN_WORK_DONE);
-    omits("done by");
+    omits("ended on");
     WORKLOAD(.state = DSDN_WORK_FAILED);
     mentions("#W  ");
 }

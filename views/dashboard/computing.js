@@ -23,7 +23,7 @@ import {accountLink, amount, amountIfAny, anchor, beside, both, card, facts, fil
 const wanted = filter('find-work', 'Find workloads', 'status, node, address or key prefix');
 
 /** What became of a workload, by the words of its state. @type {Record<string, string>} */
-const words = {queued: 'queued', assigned: 'running', open: 'done, open to dispute', final: 'done', missed: 'failed: no node completed it',
+const words = {queued: 'queued', assigned: 'running', open: 'ended, open to dispute', final: 'ended', missed: 'failed: no node completed it',
   differed: 'failed: the nodes returned different results', refuted: 'failed: the result was proven wrong', expired: 'failed: it was not assigned in time', cancelled: 'cancelled'};
 /** @param {{state: string, how: string | null}} one */
 const name = (one) => one.how || one.state;

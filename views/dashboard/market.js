@@ -42,7 +42,7 @@ const lists = [
     empty: 'No node computes.', heads: ['Node', 'Status', '#Slots', '#Reputation', '#Success', '#Results', '#Attestation'],
     row: (w) => [namedLink('node', w), state(w.status), both(count(w.slots), note(count(w.open_slots) + ' open')), count(w.reputation),
       w.success_bps === null ? '–' : percent(w.success_bps), both(count(w.results), note(count(w.timely) + ' on time')), attestation(w.attestation)]},
-  {route: 'models', title: 'Models', remark: 'Publishers choose the names, and nobody has checked them. Run one with “dsdn run --model ID”.',
+  {route: 'models', title: 'Models', remark: 'Publishers choose the names, and nobody has checked them. Run one with “dsdn run --model ID --public”.',
     empty: 'No model has been published.', heads: ['ID', 'Name', 'Publisher', 'Program', '#Royalty', '#Paid runs', '#Earned'],
     row: (m) => [idLink('market', m.id), foreign(m.name), accountLink(m.publisher, true), m.stored ? idLink('file', m.module) : badge('Deleted', 'bad'), amount(m.royalty),
       count(m.inferences), amount(m.earned)]}];

@@ -250,7 +250,7 @@ static int plan_launch(struct launch *l, const struct service_version *old, stru
 {
     struct owned *s = &l->service;
     const uint32_t first = l->image.base[0] ? 1 : 0; /* nodes fetch bases in advance */
-    s->layer_reads = (struct layer_reads){l->manifest.layers + first, l->manifest.layer_cnt - first, 0};
+    s->layer_reads = (struct layer_reads){.layers = l->manifest.layers + first, .layer_cnt = l->manifest.layer_cnt - first};
     if (!l->project->settings.numbers[SETTING_MEMORY])
         s->least_memory_mb = MAX(l->needs.memory_mb, SERVICE_MEMORY_MIN_MB);
     int rc = s->deployment.tier ? check_tier(s, error) : DSDN_OK;
@@ -355,7 +355,7 @@ static int restore(struct launch *l, const struct service_version *version, stru
     if (!rc) rc = dsdn_image_manifest_read((struct dsdn_view){version->manifest, version->manifest_len}, &l->manifest, error);
     if (rc || (rc = date_restored(l, error))) return rc;
     const struct dsdn_layer *own = &l->manifest.layers[version_own_layer(&l->manifest)];
-    if (dsdn_zero32(own->object)) s->layer_reads = (struct layer_reads){own, 1, 0};
+    if (dsdn_zero32(own->object)) s->layer_reads = (struct layer_reads){.layers = own, .layer_cnt = 1};
     if ((rc = owned_choose(s, &plan, error))) return rc;
     owned_mark_routine(s, true);
     rc = store_layers(l, &l->shipped.version, error);

@@ -16,8 +16,6 @@
 
 #include <assert.h>
 
-enum { QUESTION_CAP = 512 };
-
 static_assert((int)CONSENT_TEXT_CAP == VERSION_TEXT_CAP);
 
 /* ---- the choice ---- */
@@ -42,11 +40,10 @@ int owned_settle_choice(struct owned *s, struct consent *c, struct dsdn_error *e
 {
     const struct privacy *named = s->options.privacy;
     *c = client_consent_read(s->version.on);
-    const int rc = named ? client_consent_resolve(s->client, named->on, named->on_cnt, c, error) : DSDN_OK;
-    if (rc) return rc;
-    client_consent_add_answers(s->client, c);
-    keep_choice(s, c);
-    return DSDN_OK;
+    const int rc =
+        client_consent_choose(s->client, named ? named->on : NULL, named ? named->on_cnt : 0, c, error);
+    if (!rc) keep_choice(s, c);
+    return rc;
 }
 
 static const char *operator_text(const struct owned *s, const uint8_t node[32], char out[ADDRESS_TEXT_LEN])
@@ -64,17 +61,13 @@ int owned_ask_about(struct owned *s, struct consent *c, const uint8_t node[32], 
 {
     const struct dsdn *a = s->client;
     const uint8_t *key = client_consent_operator_of(a, node);
-    char question[QUESTION_CAP], address[ADDRESS_TEXT_LEN];
+    char question[CONSENT_QUESTION_CAP];
     struct consent wider = *c;
     assert(owned_can_ask(s, c) && key);
     if (!client_consent_add(&wider, key, true))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "%s cannot have more than %u accepted operators; choose with --on", s->name, c->cnt);
-    (void)snprintf(question, sizeof question,
-                   TR(a, "The network does not recommend the operator %s of node %s, who could read the "
-                         "code, the secrets and the data of %s.  Accept that operator, also for later "
-                         "services and private runs?"),
-                   address_text(key, address), OWNED_NODE(node), s->name);
+    client_consent_question(a, node, s->name, question);
     s->has_declined = !s->options.ask(s->options.self, question);
     if (s->has_declined) return DSDN_OK;
     *c = wider;

@@ -1,6 +1,6 @@
-/* Run this twice: the time and the dice are the same.
- * Anyone must be able to repeat a run to check it, so the clock
- * and the random bytes come from the workload, not from the node. */
+/* Each run gets the present time and new dice.
+ * Both come from the run's input, not from the node,
+ * so anyone can repeat the run and check it. */
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>

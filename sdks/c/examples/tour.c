@@ -50,7 +50,7 @@ static void store(dsdn_sdk *net, const char *text)
 /* Writes the options that name the new workload. */
 static void submit(dsdn_sdk *net, const char *program, const char *input, char workload[100])
 {
-    json_t *options = json_pack("{s:s, s:[s]}", "program", program, "args", "the");
+    json_t *options = json_pack("{s:s, s:s, s:[s]}", "program", program, "audience", "public", "args", "the");
     char *text = json_dumps(options, 0);
     dsdn_sdk_call *call = dsdn_sdk_run(net, text, input, strlen(input));
     json_t *submitted = outcome(call, 0);

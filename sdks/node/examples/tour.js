@@ -9,7 +9,7 @@ try {
   console.log(`downloaded: ${text}`);
 
   let last = '';
-  const workload = await net.run(process.argv[2], {args: ['the'], input: text});
+  const workload = await net.run(process.argv[2], {audience: 'public', args: ['the'], input: text});
   const result = await workload.wait({onProgress: ({percent, stage}) => (last = `${percent}% ${stage}`)});
   console.log(`progress: ${last}`);
   process.stdout.write(`exit code ${result.exitCode}: ${result.output}`);

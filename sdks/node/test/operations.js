@@ -43,10 +43,14 @@ assert.deepEqual(readFileSync('view'), binary.subarray(1, 3));
 assert.ok((await net.fileStatus('view')).copiesWanted > 0);
 assert.equal(await net.delete('view'), 1);
 
-const workload = net.workload((await net.run('count.wasm', {env: {LANG: 'C'}, maxFee: 10n ** 10n, steps: 1e6})).id);
+const workload = net.workload((await net.run('count.wasm', {audience: 'public', env: {LANG: 'C'}, maxFee: 10n ** 10n, steps: 1e6})).id);
 await assert.rejects(workload.wait(), (error) => error.code === 'INCOMPLETE' && `${error.log}`.startsWith('usage'));
 assert.equal((await workload.wait({check: false})).exitCode, 2);
 assert.equal((await workload.status()).state, 'done');
+await assert.rejects(net.run('count.wasm'), {code: 'USAGE'});
+await assert.rejects(net.run('count.wasm', {audience: 'public', on: ['any']}), {code: 'USAGE'});
+const local = await net.run('count.wasm', {audience: 'local', args: ['a'], input: 'a b'});
+assert.equal(`${(await local.wait()).output}`, '1 of 2 words are "a"\n');
 
 process.env.GREETING = 'hello'; // build tools get the current environment
 writeFileSync('site/package.json', JSON.stringify({scripts: {build: 'mkdir dist && echo $GREETING >dist/index.html'}}));

@@ -20,7 +20,7 @@ with dsdn.connect() as net:
     print(f"downloaded: {text.decode()}")
 
     seen: list[dsdn.Progress] = []
-    workload = net.run(sys.argv[1], ["the"], input=text)
+    workload = net.run(sys.argv[1], ["the"], audience="public", input=text)
     result = workload.wait(progress=seen.append)
     print(f"progress: {seen[-1].percent}% {seen[-1].stage}")
     print(f"exit code {result.exit_code}: {result.output.decode()}", end="")

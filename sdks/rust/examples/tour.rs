@@ -13,7 +13,7 @@ fn main() -> dsdn::Result<()> {
     println!("downloaded: {}", String::from_utf8_lossy(&text));
 
     let mut last = String::new();
-    let workload = net.run(program).args(&["the"]).input(&text).send()?;
+    let workload = net.run(program).audience(dsdn::Audience::Public).args(&["the"]).input(&text).send()?;
     let result = workload.wait().progress(|p| last = format!("{}% {}", p.percent, p.stage)).send()?;
     println!("progress: {last}");
     print!("exit code {}: {}", result.exit_code.unwrap_or(-1), String::from_utf8_lossy(&result.output));

@@ -6,7 +6,7 @@
 //! ```no_run
 //! let net = dsdn::connect().send()?;
 //! net.put("photos", "hello.txt", b"hello").send()?;
-//! let workload = net.run("count.wasm").input(b"a b a").send()?;
+//! let workload = net.run("count.wasm").audience(dsdn::Audience::Public).input(b"a b a").send()?;
 //! let output = workload.wait().progress(|p| println!("{}%", p.percent)).send()?.output;
 //! # Ok::<(), dsdn::Error>(())
 //! ```
@@ -155,7 +155,7 @@ impl Client {
         self.flush().set("force", true)
     }
 
-    /// Submits the program at this path. Program, input and arguments are public.
+    /// Starts the program at this path. The request needs an `audience`.
     pub fn run<'a>(&self, program: impl AsRef<Path>) -> Request<'a, op::Run, Workload> {
         Request::new(self, "run", |client, mut json, _| Ok(Workload { id: parse(json["id"].take())?, client }))
             .set("program", program.as_ref())

@@ -2,6 +2,7 @@
 //!
 //! Dropping a future interrupts its call. [`DSDN::blocking`] has all other operations.
 
+pub use crate::Audience;
 use crate::task::run;
 use crate::{Client, Outcome, Progress, Result, Workload};
 use serde::Serialize;
@@ -94,9 +95,9 @@ pub enum Intent {
 pub struct Compute(Client);
 
 impl Compute {
-    /// Runs a WebAssembly module on nodes. The module, its arguments and its output are public.
+    /// Runs a WebAssembly module. It needs an [`audience`](WasmDeployment::audience).
     pub fn deploy_wasm(&self, path: impl Into<PathBuf>) -> WasmDeployment {
-        WasmDeployment { client: self.0.clone(), path: path.into(), args: Vec::new(), intent: Intent::Batch { priority: Priority::Normal } }
+        WasmDeployment { client: self.0.clone(), path: path.into(), args: Vec::new(), audience: None, intent: None }
     }
 }
 
@@ -106,12 +107,17 @@ pub struct WasmDeployment {
     client: Client,
     path: PathBuf,
     args: Vec<String>,
-    intent: Intent,
+    audience: Option<Audience>,
+    intent: Option<Intent>,
 }
 
 impl WasmDeployment {
+    pub fn audience(self, audience: Audience) -> Self {
+        Self { audience: Some(audience), ..self }
+    }
+
     pub fn intent(self, intent: Intent) -> Self {
-        Self { intent, ..self }
+        Self { intent: Some(intent), ..self }
     }
 
     pub fn args(self, args: &[&str]) -> Self {
@@ -120,8 +126,8 @@ impl WasmDeployment {
 
     /// Submits the workload.
     pub async fn build(self) -> Result<Job> {
-        let Intent::Batch { priority } = self.intent;
-        let request = self.client.run(self.path).set("args", self.args).set("priority", priority);
+        let priority = self.intent.map(|Intent::Batch { priority }| priority);
+        let request = self.client.run(self.path).set("audience", self.audience).set("args", self.args).set("priority", priority);
         run(request, |_| {}).await.map(|workload| Job { workload })
     }
 }

@@ -1,8 +1,20 @@
 use crate::ffi::Call;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::fmt;
 
 pub type Result<T> = std::result::Result<T, Error>;
+
+/// Who can read a run: its program, its data and its result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Audience {
+    /// Anybody.
+    Public,
+    /// The operators of its nodes, which the option `on` chooses.
+    Private,
+    /// It runs on this machine.
+    Local,
+}
 
 /// Declares results. A later version may add fields.
 macro_rules! results {

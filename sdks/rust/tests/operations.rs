@@ -58,11 +58,15 @@ fn operations() -> dsdn::Result<()> {
     assert_eq!(net.delete("view").send()?, 1);
 
     let run = net.run("count.wasm").env(&BTreeMap::from([("LANG", "C")])).max_fee(10_000_000_000).steps(1_000_000);
-    let workload = net.workload(&run.send()?.id);
+    let workload = net.workload(&run.audience(Audience::Public).send()?.id);
     let error = workload.wait().send().unwrap_err();
     assert_eq!((&*error.code, &*error.log), ("INCOMPLETE", &b"usage: count WORD\n"[..]));
     assert_eq!(workload.wait().check(false).send()?.exit_code, Some(2));
     assert_eq!(workload.status().send()?.state, "done");
+    assert_eq!(net.run("count.wasm").send().unwrap_err().code, "USAGE");
+    assert_eq!(net.run("count.wasm").audience(Audience::Public).on(&["any"]).send().unwrap_err().code, "USAGE");
+    let local = net.run("count.wasm").audience(Audience::Local).args(&["a"]).input(b"a b").send()?;
+    assert_eq!(local.wait().send()?.output, b"1 of 2 words are \"a\"\n");
 
     assert_eq!(net.deploy("site").name("page").send()?.intent.r#type, "static");
     assert_eq!(net.deployment("page").send()?.name, "page");
@@ -84,9 +88,10 @@ async fn asynchronous() -> dsdn::Result<()> {
     let cid = client.storage().upload_file("./my_data.csv").encrypted(true).build().await?;
     assert_eq!(client.storage().download(&cid).await?, b"1,2");
     assert!(!client.blocking().download_file("my_data.csv", "my_copy.csv").send()?.public);
-    assert_eq!(client.blocking().run("count.wasm").priority("urgent").send().unwrap_err().code, "USAGE");
+    assert_eq!(client.blocking().run("count.wasm").audience(Audience::Public).priority("urgent").send().unwrap_err().code, "USAGE");
     for priority in [Priority::Low, Priority::Normal, Priority::High] {
-        let job = client.compute().deploy_wasm("./count.wasm").args(&["a"]).intent(Intent::Batch { priority }).build().await?;
+        let run = client.compute().deploy_wasm("./count.wasm").audience(Audience::Public);
+        let job = run.args(&["a"]).intent(Intent::Batch { priority }).build().await?;
         let mut percent = 0;
         let outcome = job.wait_with_progress(|p| percent = p.percent).await?;
         assert_eq!((outcome.exit_code, percent), (Some(0), 100));

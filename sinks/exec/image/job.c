@@ -87,6 +87,9 @@ int dsdn_job_write(const struct dsdn_run_spec *spec, struct dsdn_guest_window *w
     struct envelope e;
     if (spec->layer_cnt > DSDN_GUEST_LAYERS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "an image has at most %u layers", DSDN_GUEST_LAYERS_MAX);
+    const bool has_more_layers = spec->layer_cnt > DSDN_GUEST_FIRST_LAYERS;
+    if (has_more_layers && spec->mode == DSDN_RUN_EXACT)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "an exact run has at most %u layers", DSDN_GUEST_FIRST_LAYERS);
     if (!spec->memory_bytes || !spec->disk_bytes)
         return dsdn_fail(error, DSDN_E_USAGE, "the memory limit of the image is 0");
     if (spec->input.len > sizeof window->input)
@@ -100,7 +103,7 @@ int dsdn_job_write(const struct dsdn_run_spec *spec, struct dsdn_guest_window *w
     if (rc) return rc;
     window->job = (struct dsdn_guest_job){
         .magic = DSDN_GUEST_MAGIC,
-        .version = DSDN_GUEST_VERSION,
+        .version = has_more_layers ? DSDN_GUEST_VERSION_OF_MORE_LAYERS : DSDN_GUEST_VERSION,
         .flags = (spec->service ? DSDN_GUEST_SERVICE : 0u) | (with_data ? DSDN_GUEST_WITH_DATA : 0u) |
                  (exact ? DSDN_GUEST_EXACT : 0u),
         .start_ns = e.header.start_ns,

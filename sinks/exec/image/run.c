@@ -58,7 +58,10 @@ static int measure_layers(const struct dsdn_run_spec *spec, struct dsdn_guest_jo
         struct stat st;
         if (stat(spec->layers[i].file, &st) != 0)
             return dsdn_fail_errno(error, errno, "opening the layer %.300s", spec->layers[i].file);
-        job->layer_bytes[i] = (uint64_t)st.st_size;
+        if (i < DSDN_GUEST_FIRST_LAYERS)
+            job->layer_bytes[i] = (uint64_t)st.st_size;
+        else
+            job->more_layer_bytes[i - DSDN_GUEST_FIRST_LAYERS] = (uint64_t)st.st_size;
     }
     return DSDN_OK;
 }

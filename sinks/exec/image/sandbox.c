@@ -76,8 +76,7 @@ static int add_disk(const struct dsdn_run_launch *launch, char path[PATH_MAX], s
 static int start(const struct dsdn_run_launch *launch, void **self, struct dsdn_error *error)
 {
     static const char *const devices[] = {"/dev/zero", "/dev/full", "/dev/random", "/dev/tty"};
-    static const char *const layers[DSDN_GUEST_LAYERS_MAX] = {DSDN_GUEST_LAYERS "/0", DSDN_GUEST_LAYERS "/1",
-                                                              DSDN_GUEST_LAYERS "/2", DSDN_GUEST_LAYERS "/3"};
+    char layers[DSDN_GUEST_LAYERS_MAX][sizeof DSDN_GUEST_LAYERS + 2];
     const struct dsdn_run_spec *spec = launch->options;
     char program[PATH_MAX], disk[PATH_MAX], folders[DSDN_GUEST_LAYERS_MAX][PATH_MAX];
     struct dsdn_vm_tool tool = {.arguments = (const char *[]){program, DSDN_GUEST_SANDBOX, NULL},
@@ -93,6 +92,7 @@ static int start(const struct dsdn_run_launch *launch, void **self, struct dsdn_
     if (!rc) rc = choose_limits(spec->cgroup, &launch->window->job, error);
     if (!rc && spec->disk) rc = add_disk(launch, disk, &tool, error);
     for (size_t i = 0; !rc && i < spec->layer_cnt; i++) {
+        (void)snprintf(layers[i], sizeof layers[i], DSDN_GUEST_LAYERS "/%c", (char)('0' + i));
         rc = dsdn_extracted_layer(&spec->layers[i], spec->cgroup, folders[i], error);
         tool.files[tool.file_cnt++] = (struct dsdn_vm_file){folders[i], layers[i], false};
     }

@@ -31,13 +31,13 @@ static int check_launch(const struct dsdn_run_spec *spec, const struct dsdn_gues
 {
     if (!spec->machine) return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no virtual machine for this run");
     for (uint32_t i = 0; i < job->layer_cnt; i++) {
-        uint64_t bytes = job->layer_bytes[i];
-        if (!bytes || bytes % BLOCK || bytes > DSDN_GUEST_REGION_MAX / DSDN_GUEST_LAYERS_MAX)
+        uint64_t bytes = dsdn_guest_layer_bytes(job, i);
+        if (!bytes || bytes % BLOCK)
             return dsdn_fail(error, DSDN_E_MALFORMED,
-                             "layer %u has %" PRIu64
-                             " bytes, but must consist of 4 KiB blocks and take at most 4 GiB",
-                             i + 1, bytes);
+                             "layer %u has %" PRIu64 " bytes, but must consist of 4 KiB blocks", i + 1, bytes);
     }
+    if (dsdn_guest_layer_offset(job, job->layer_cnt) > DSDN_GUEST_REGION_MAX)
+        return dsdn_fail(error, DSDN_E_NO_SPACE, "a virtual machine has room for 16 GiB of layers and input");
     if (spec->mode != DSDN_RUN_EXACT) return DSDN_OK;
     if (spec->service) return dsdn_fail(error, DSDN_E_USAGE, "a service cannot be exact");
     if (!spec->instructions_max)

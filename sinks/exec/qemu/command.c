@@ -79,7 +79,7 @@ static void add_board(struct dsdn_qemu_command *command, const struct dsdn_qemu_
     add(command, "-global", "apic.vapic=off");
     add(command, "-bios", "/proc/self/fd/%d", FD(FIRMWARE));
     add(command, "-m", "%" PRIu64 "M,slots=%u,maxmem=%" PRIu64 "M", ram_bytes(hardware->memory_bytes) / MIB,
-        1 + DSDN_GUEST_LAYERS_MAX, end / MIB);
+        1 + (hardware->mode == DSDN_RUN_EXACT ? DSDN_GUEST_FIRST_LAYERS : DSDN_GUEST_LAYERS_MAX), end / MIB);
     add(command, "-smp", "%u", hardware->processors);
     if (hardware->mode == DSDN_RUN_KVM) {
         add(command, "-accel", "kvm");
@@ -132,7 +132,7 @@ static void add_job(struct dsdn_qemu_command *command, const struct dsdn_qemu_ha
     for (uint32_t i = 0; i < job->layer_cnt; i++) {
         add(command, "-object",
             "memory-backend-file,id=layer%u,mem-path=%s,size=%" PRIu64 ",share=on,readonly=on", i,
-            hardware->layers[i], job->layer_bytes[i]);
+            hardware->layers[i], dsdn_guest_layer_bytes(job, i));
         add(command, "-device", "nvdimm,memdev=layer%u,unarmed=on,addr=%" PRIu64, i,
             region + dsdn_guest_layer_offset(job, i));
     }

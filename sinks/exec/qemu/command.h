@@ -15,7 +15,7 @@ enum dsdn_qemu_descriptor {
     DSDN_QEMU_WINDOW,
     DSDN_QEMU_STREAM, /* the snapshot of an exact run, or the channel of a service */
     DSDN_QEMU_LAYER,  /* and the following ones, for layers that have no name */
-    DSDN_QEMU_DISK_LOCK = DSDN_QEMU_LAYER + DSDN_GUEST_LAYERS_MAX,
+    DSDN_QEMU_DISK_LOCK = DSDN_QEMU_LAYER + DSDN_GUEST_FIRST_LAYERS,
     DSDN_QEMU_DESCRIPTORS
 };
 
@@ -33,9 +33,9 @@ struct dsdn_qemu_hardware {
 };
 
 struct dsdn_qemu_command {
-    const char *words[96]; /* ends with NULL */
+    const char *words[112]; /* ends with NULL */
     size_t word_cnt, text_len;
-    char text[4096];
+    char text[5120];
 };
 
 static inline bool dsdn_qemu_restores(const struct dsdn_qemu_hardware *hardware)

@@ -93,7 +93,7 @@ static int show_layer(const char *path, int number, char *inside, struct dsdn_vm
 {
     struct stat file;
     if (stat(path, &file)) return dsdn_fail_errno(error, errno, "cannot examine the layer %s", path);
-    if (file.st_nlink) {
+    if (file.st_nlink || number >= (int)DSDN_GUEST_FIRST_LAYERS) {
         snprintf(inside, DSDN_QEMU_PATH_CAP, "/layers/%d", number);
         tool->files[tool->file_cnt++] = (struct dsdn_vm_file){path, inside, false};
         return DSDN_OK;

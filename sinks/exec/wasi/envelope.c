@@ -3,9 +3,22 @@
 #include "log/hash.h"
 #include "roles/wasm/machine.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <sys/random.h>
 
 _Static_assert(sizeof(struct dsdn_wasi_envelope_header) == 80, "the layout of docs/formats/wasi.md");
+
+int dsdn_wasi_call_refresh(struct dsdn_wasi_call *call, uint64_t now_ms, char seed[DSDN_WASI_FRESH_SEED_LEN + 1], struct dsdn_error *error)
+{
+    uint8_t random[DSDN_WASI_FRESH_SEED_LEN / 2];
+    if (!call->start_s) call->start_s = now_ms / 1000;
+    if (call->seed) return DSDN_OK;
+    if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random) return dsdn_fail_errno(error, errno, "reading random bytes");
+    dsdn_hex_encode(random, sizeof random, seed);
+    call->seed = seed;
+    return DSDN_OK;
+}
 
 static int check_call(const struct dsdn_wasi_call *call, struct dsdn_error *error)
 {

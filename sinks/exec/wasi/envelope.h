@@ -5,8 +5,9 @@
 #include "sinks/exec/wasi/image.h"
 
 #define DSDN_WASI_START_S_MAX 9000000000ull /* in 2255; nanoseconds still fit 63 bits */
+#define DSDN_WASI_FRESH_SEED_LEN 64u           /* hex digits */
 
-/* Members that are zero select the default. */
+/* Members that are zero select the default.  Equal calls give equal envelopes, so a new run needs dsdn_wasi_call_refresh. */
 struct dsdn_wasi_call {
     const char *name;             /* argv[0]; default "program" */
     const char *const *arguments; /* argv[1] and the following */
@@ -23,6 +24,10 @@ struct dsdn_wasi_call {
     void (*left_out)(void *self, const char *path);
     void *self;
 };
+
+/* dsdn_wasi_call_refresh gives a call without a seed a random one, which it writes to `seed`, and a call without a start the time
+ * now_ms.  Both are then part of the envelope, so whoever has that can repeat the run.  IO: the system has no random bytes. */
+int dsdn_wasi_call_refresh(struct dsdn_wasi_call *call, uint64_t now_ms, char seed[DSDN_WASI_FRESH_SEED_LEN + 1], struct dsdn_error *error);
 
 /* dsdn_wasi_envelope writes the envelope, which the caller frees.  USAGE: a variable has no name, or a file would hide /data or /tmp.
  * TOO_LARGE: it exceeds the 16 MiB of INPUT. */

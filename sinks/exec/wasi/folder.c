@@ -40,27 +40,36 @@ static bool skip_virtual_environment(FTS *tree, FTSENT *e)
            access(path, F_OK) == 0 && fts_set(tree, e, FTS_SKIP) == 0;
 }
 
-static int add_entry(struct dsdn_wasi_files *files, const FTSENT *e, const char *path, struct dsdn_error *error)
+static int add_entry(void *self, const char *source, const struct dsdn_wasi_file *entry, struct dsdn_error *error)
 {
-    struct dsdn_wasi_file file = {.path = path, .is_directory = e->fts_info == FTS_D};
+    struct dsdn_wasi_files *files = self;
+    struct dsdn_wasi_file file = *entry;
     uint8_t *bytes = NULL;
-    if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS)
-        return dsdn_fail_errno(error, e->fts_errno, "reading %.300s", e->fts_path);
-    if (!e->fts_level && !file.is_directory) return dsdn_fail(error, DSDN_E_USAGE, "%.300s is not a folder", e->fts_path);
-    if (e->fts_info != FTS_F && !file.is_directory)
-        return dsdn_fail(error, DSDN_E_USAGE, "%.250s is a %s; a program can only be given regular files and folders", e->fts_path,
-                         S_ISLNK(e->fts_statp->st_mode) ? "symbolic link" : "special file");
-    if (!*path) return DSDN_OK;
-    int rc = file.is_directory ? DSDN_OK : dsdn_io_read_file(&dsdn_io_system, e->fts_path, files->bytes_max, &bytes, &file.content.len, error);
+    if (!*file.path) return DSDN_OK;
+    int rc = file.is_directory ? DSDN_OK : dsdn_io_read_file(&dsdn_io_system, source, files->bytes_max, &bytes, &file.content.len, error);
     file.content.bytes = bytes;
     if (!rc) rc = dsdn_wasi_files_add(files, &file, error);
     free(bytes);
     return rc;
 }
 
+static int visit_entry(dsdn_wasi_entry_fn *each, void *self, const FTSENT *e, const char *path, struct dsdn_error *error)
+{
+    struct dsdn_wasi_file file = {.path = path, .is_directory = e->fts_info == FTS_D};
+    if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS)
+        return dsdn_fail_errno(error, e->fts_errno, "reading %.300s", e->fts_path);
+    if (!e->fts_level && !file.is_directory) return dsdn_fail(error, DSDN_E_USAGE, "%.300s is not a folder", e->fts_path);
+    if (e->fts_info != FTS_F && !file.is_directory)
+        return dsdn_fail(error, DSDN_E_USAGE, "%.250s is a %s; a program can only be given regular files and folders", e->fts_path,
+                         S_ISLNK(e->fts_statp->st_mode) ? "symbolic link" : "special file");
+    if (!file.is_directory) file.content.len = (size_t)e->fts_statp->st_size;
+    int rc = *path ? dsdn_wasi_path_check(path, error) : DSDN_OK;
+    return rc ? rc : each(self, e->fts_path, &file, error);
+}
+
 /* Without `mount` nothing is left out, since the folder of /data is replaced after the run. */
-static int add_tree(struct dsdn_wasi_files *files, const char *folder, const char *prefix, const struct dsdn_wasi_call *mount,
-                    struct dsdn_error *error)
+static int walk_tree(dsdn_wasi_entry_fn *each, void *self, const char *folder, const char *prefix, const struct dsdn_wasi_call *mount,
+                     struct dsdn_error *error)
 {
     char path[DSDN_WASI_PATH_MAX + NAME_MAX + 2]; /* a longer one is refused before its children are read */
     FTS *tree = open_tree(folder);
@@ -74,7 +83,7 @@ static int add_tree(struct dsdn_wasi_files *files, const char *folder, const cha
         size_t at = e->fts_level ? (size_t)e->fts_parent->fts_number : 0;
         snprintf(path + at, sizeof path - at, "%s%s", at ? "/" : "", e->fts_level ? e->fts_name : prefix);
         e->fts_number = (long)strlen(path);
-        rc = add_entry(files, e, path, error);
+        rc = visit_entry(each, self, e, path, error);
     }
     if (!rc && errno) rc = dsdn_fail_errno(error, errno, "reading %.300s", folder);
     if (tree) fts_close(tree);
@@ -84,7 +93,7 @@ static int add_tree(struct dsdn_wasi_files *files, const char *folder, const cha
 
 int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, const char *prefix, struct dsdn_error *error)
 {
-    return add_tree(files, folder, prefix, NULL, error);
+    return walk_tree(add_entry, files, folder, prefix, NULL, error);
 }
 
 /* A key file of DSDN has 64 hex digits and a line end. */
@@ -113,7 +122,8 @@ static int refuse_private_entry(struct exclusions *exclusions, FTSENT *e, char n
         exclusions_first_ignored(exclusions) ? "is listed in " EXCLUSIONS_FILE : "may hold secrets");
 }
 
-static int check_public(const char *folder, const char *private_file, bool is_mount, struct dsdn_error *error)
+/* left: the most entries that it looks at.  The caller refuses a folder with more. */
+static int check_public(const char *folder, const char *private_file, bool is_mount, size_t left, struct dsdn_error *error)
 {
     if (!private_file) return DSDN_OK;
     if (contains(folder, private_file))
@@ -122,7 +132,6 @@ static int check_public(const char *folder, const char *private_file, bool is_mo
     char name[PATH_MAX];
     struct exclusions *exclusions;
     int rc = private_files_open(folder, &exclusions, error);
-    size_t left = (size_t)DSDN_WASI_ENTRIES_MAX + 1; /* a folder with more cannot be packed */
     for (FTSENT *e; tree && !rc && left && (e = fts_read(tree));) {
         if (!e->fts_level || e->fts_info == FTS_DP || (is_mount && skip_virtual_environment(tree, e))) continue;
         rc = refuse_private_entry(exclusions, e, name, error);
@@ -135,22 +144,38 @@ static int check_public(const char *folder, const char *private_file, bool is_mo
 
 int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, struct dsdn_error *error)
 {
-    return check_public(folder, private_file, false, error);
+    return check_public(folder, private_file, false, DSDN_WASI_ENTRIES_MAX + 1, error);
+}
+
+static int parse_mount(const char *option, char folder[PATH_MAX], char prefix[DSDN_WASI_PATH_MAX], struct dsdn_error *error)
+{
+    const char *separator = strstr(option, "::");
+    size_t len = separator ? (size_t)(separator - option) : strlen(option);
+    if (!len || len >= PATH_MAX || (separator && (separator[2] != '/' || strlen(separator + 3) >= DSDN_WASI_PATH_MAX)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--dir must be DIR or DIR::/PATH, not %.200s", option);
+    snprintf(folder, PATH_MAX, "%.*s", (int)len, option);
+    snprintf(prefix, DSDN_WASI_PATH_MAX, "%s", separator ? separator + 3 : "in");
+    for (len = strlen(prefix); len && prefix[len - 1] == '/';) prefix[--len] = 0;
+    return DSDN_OK;
 }
 
 int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, const char *private_file, struct dsdn_error *error)
 {
-    char folder[PATH_MAX], prefix[DSDN_WASI_PATH_MAX] = "in";
-    const char *separator = strstr(option, "::");
-    size_t len = separator ? (size_t)(separator - option) : strlen(option);
-    if (!len || len >= sizeof folder || (separator && (separator[2] != '/' || strlen(separator + 3) >= sizeof prefix)))
-        return dsdn_fail(error, DSDN_E_USAGE, "--dir must be DIR or DIR::/PATH, not %.200s", option);
-    snprintf(folder, sizeof folder, "%.*s", (int)len, option);
-    if (separator) snprintf(prefix, sizeof prefix, "%s", separator + 3);
-    for (len = strlen(prefix); len && prefix[len - 1] == '/';) prefix[--len] = 0;
-    call->writable_root |= !len;
-    int rc = check_public(folder, private_file, true, error);
-    return rc ? rc : add_tree(call->files, folder, prefix, call, error);
+    char folder[PATH_MAX], prefix[DSDN_WASI_PATH_MAX] = "";
+    int rc = parse_mount(option, folder, prefix, error);
+    if (rc) return rc;
+    call->writable_root |= !*prefix;
+    rc = check_public(folder, private_file, true, DSDN_WASI_ENTRIES_MAX + 1, error);
+    return rc ? rc : walk_tree(add_entry, call->files, folder, prefix, call, error);
+}
+
+int dsdn_wasi_folder_list(const struct dsdn_wasi_call *call, const char *option, const char *private_file, dsdn_wasi_entry_fn *each,
+                          struct dsdn_error *error)
+{
+    char folder[PATH_MAX], prefix[DSDN_WASI_PATH_MAX] = "";
+    int rc = parse_mount(option, folder, prefix, error);
+    if (!rc) rc = walk_tree(each, call->self, folder, prefix, call, error);
+    return rc ? rc : check_public(folder, private_file, true, SIZE_MAX, error);
 }
 
 int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, struct dsdn_error *error)

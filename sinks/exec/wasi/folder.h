@@ -12,6 +12,12 @@ int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, cons
  * dsdn_wasi_folder_may_publish. */
 int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, const char *private_file, struct dsdn_error *error);
 
+/* dsdn_wasi_folder_list has the same checks, but reads no file and has no limits.  It gives call->self and each entry to `each`: the
+ * folder itself first, and every directory right before its content.  Of a file's content only the length is set. */
+typedef int dsdn_wasi_entry_fn(void *self, const char *source, const struct dsdn_wasi_file *file, struct dsdn_error *error);
+int dsdn_wasi_folder_list(const struct dsdn_wasi_call *call, const char *option, const char *private_file, dsdn_wasi_entry_fn *each,
+                          struct dsdn_error *error);
+
 /* dsdn_wasi_folder_pack makes the image of /data from a folder.  A missing folder counts as empty.  The caller frees the image. */
 int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, struct dsdn_error *error);
 

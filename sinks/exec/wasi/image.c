@@ -35,7 +35,7 @@ static int too_many(struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_TOO_LARGE, "there are more than %u files and directories", DSDN_WASI_ENTRIES_MAX);
 }
 
-static int check_path(const char *path, struct dsdn_error *error)
+int dsdn_wasi_path_check(const char *path, struct dsdn_error *error)
 {
     uint32_t depth = 0;
     for (const char *name = path;; name++) {
@@ -52,7 +52,7 @@ static int check_path(const char *path, struct dsdn_error *error)
 int dsdn_wasi_files_add(struct dsdn_wasi_files *files, const struct dsdn_wasi_file *file, struct dsdn_error *error)
 {
     size_t path_len = strlen(file->path) + 1, len = file->is_directory ? 0 : file->content.len;
-    int rc = check_path(file->path, error);
+    int rc = dsdn_wasi_path_check(file->path, error);
     if (rc) return rc;
     if (files->cnt == DSDN_WASI_ENTRIES_MAX) return too_many(error);
     if (len > files->bytes_max - files->bytes) return too_large(files, error);

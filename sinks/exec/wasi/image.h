@@ -22,6 +22,8 @@ struct dsdn_wasi_files {
 /* dsdn_wasi_files_add copies a file.  The order does not matter, and parent directories are implied.  USAGE: the path is absolute,
  * too long or too deep, or has an empty component, "." or "..".  TOO_LARGE: too many files or bytes. */
 int dsdn_wasi_files_add(struct dsdn_wasi_files *files, const struct dsdn_wasi_file *file, struct dsdn_error *error);
+/* dsdn_wasi_path_check has its refusals of a path. */
+int dsdn_wasi_path_check(const char *path, struct dsdn_error *error);
 void dsdn_wasi_files_free(struct dsdn_wasi_files *files);
 
 /* dsdn_wasi_image_pack sorts the files and writes their image, which the caller frees.  `alignment` is DSDN_WASI_BLOCK for /data and

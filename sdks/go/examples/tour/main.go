@@ -33,7 +33,7 @@ func main() {
 	fmt.Printf("downloaded: %s\n", text)
 
 	var last dsdn.Progress
-	workload := must(net.Run(ctx, os.Args[1], &dsdn.RunOptions{Args: []string{"the"}, Input: text}))
+	workload := must(net.Run(ctx, os.Args[1], &dsdn.RunOptions{Audience: dsdn.Public, Args: []string{"the"}, Input: text}))
 	result := must(workload.Wait(dsdn.WithProgress(ctx, func(p dsdn.Progress) { last = p })))
 	fmt.Printf("progress: %d%% %s\n", last.Percent, last.Stage)
 	fmt.Printf("exit code %d: %s", result.ExitCode, result.Output)

@@ -1,0 +1,110 @@
+#include "client/work/endings.h"
+
+#include "client/work/work_records.h"
+#include "roles/wasm/machine.h"
+#include "roles/work/queries.h"
+
+#include <stdlib.h>
+
+#define FOLDER "endings"
+
+enum {
+    /* A record has the output's hash, because a dispute may replace a result; then the status and the code.
+     */
+    STATUS_AT = 32,
+    CODE_AT = STATUS_AT + 1,
+    RECORD_LEN = CODE_AT + 4,
+
+    SMALL_BYTES = 1 << 20,
+    WASTED_MS_MAX = 5000, /* on results that do not come */
+};
+
+/* NULL: the log has no result. */
+static const struct dsdn_row_execution *execution_of(const struct dsdn_state *s, const uint8_t workload[32])
+{
+    const uint32_t row = dsdn_workload_find(s, workload);
+    if (row == DSDN_NO_ROW || dsdn_workload_at(s, row)->state != DSDN_WORK_DONE) return NULL;
+    const uint32_t result = dsdn_execution_find(s, workload);
+    return result == DSDN_NO_ROW ? NULL : dsdn_execution_at(s, result);
+}
+
+static struct work_ending ending_from(uint8_t status, uint32_t code)
+{
+    struct work_ending ending = {.kind = REPORT_SUCCEEDED};
+    char word[DSDN_ANSWER_WORD];
+    if (status == DSDN_WASM_RETURNED && !code) return ending;
+    ending.kind = REPORT_FAILED;
+    (void)snprintf(ending.words, sizeof ending.words, "the program %s", dsdn_answer_word(status, code, word));
+    return ending;
+}
+
+struct work_ending client_ending_of(const struct dsdn *a, const uint8_t workload[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_row_execution *x = execution_of(s, workload);
+    const struct work_ending unknown = {.kind = REPORT_UNSEEN};
+    uint8_t record[RECORD_LEN];
+    size_t len;
+    if (!x) return unknown;
+    const struct dsdn_row_workload *w = dsdn_workload_at(s, dsdn_workload_find(s, workload));
+    if (w->kind == DSDN_WORK_MATRIX) return ending_from(DSDN_WASM_RETURNED, 0); /* it has no program */
+    if (w->kind == DSDN_WORK_WASM && x->instructions > w->steps_max) return ending_from(DSDN_WASM_USED_UP, 0);
+    const struct work_record where = {a->options.home, FOLDER, workload};
+    if (!where.home || client_work_record_read(where, record, sizeof record, &len, NULL)) return unknown;
+    if (len != sizeof record || !dsdn_equal32(record, x->output_hash)) return unknown;
+    return ending_from(record[STATUS_AT], dsdn_load32(record + CODE_AT));
+}
+
+void client_ending_note(const struct dsdn *a, const uint8_t workload[32], const struct dsdn_answer *answer)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_row_execution *x = execution_of(s, workload);
+    uint8_t record[RECORD_LEN];
+    if (!x || client_ending_of(a, workload).kind != REPORT_UNSEEN) return;
+    memcpy(record, x->output_hash, 32);
+    record[STATUS_AT] = answer->status;
+    dsdn_store32(record + CODE_AT, answer->code);
+    (void)client_work_record_write((struct work_record){a->options.home, FOLDER, workload}, s,
+                                   (struct dsdn_view){record, sizeof record}, NULL);
+}
+
+/* ---- fetching ---- */
+
+static bool is_unseen(const struct dsdn *a, const uint8_t workload[32], uint64_t most_bytes)
+{
+    const struct dsdn_row_execution *x = execution_of(follower_state(&a->follower), workload);
+    return x && x->output_bytes <= most_bytes && client_ending_of(a, workload).kind == REPORT_UNSEEN;
+}
+
+static int look_at(struct dsdn *a, const uint8_t *workloads, size_t cnt, struct dsdn_error *error)
+{
+    uint64_t wasted_ms = 0;
+    int rc = cnt ? agent_begin(a, AGENT_READS, error) : DSDN_OK;
+    if (rc || !cnt) return rc;
+    for (size_t i = 0; !rc && i < cnt && wasted_ms < WASTED_MS_MAX; i++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        const uint64_t begun = clock_ticks();
+        if (client_result_look(a, workloads + 32 * i, &why)) wasted_ms += clock_ticks() - begun;
+        if (why.code == DSDN_E_INTERRUPTED) rc = client_fail(error, &why);
+    }
+    return agent_end(a, rc);
+}
+
+/* They are listed first, because the state moves on during a fetch. */
+int client_endings_learn(struct dsdn *a, const uint8_t *workload, struct dsdn_error *error)
+{
+    if (workload) return look_at(a, workload, is_unseen(a, workload, UINT64_MAX), error);
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint8_t *unseen = calloc((size_t)s->tables[dsdn_TABLE_workload].live_cnt + 1, 32);
+    struct dsdn_walk walk;
+    size_t cnt = 0;
+    if (!unseen) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of workloads");
+    dsdn_work_of_submitter(&walk, s, a->key.public_key);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const uint8_t *key = dsdn_workload_at(s, row)->workload;
+        if (is_unseen(a, key, SMALL_BYTES)) memcpy(unseen + 32 * cnt++, key, 32);
+    }
+    const int rc = look_at(a, unseen, cnt, error);
+    free(unseen);
+    return rc;
+}
