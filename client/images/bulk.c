@@ -33,7 +33,7 @@ int bulk_tree_add(struct bulk_tree *tree, const char *name, const char *source, 
     if (!build_check_size(tree->bytes, tree->cnt, NULL)) return DSDN_OK;
     return dsdn_fail(
         error, DSDN_E_TOO_LARGE,
-        "a local folder may have %u GiB and %u files; copy a larger one to a bucket with `dsdn cp`, "
+        "a local folder may have %u GiB and %u files; copy a larger one to a bucket with `dsdn sync`, "
         "and pass it with --dir dsdn://BUCKET",
         (unsigned)(DSDN_LAYER_BYTES_MAX >> 30), DSDN_LAYER_INODES_MAX);
 }
