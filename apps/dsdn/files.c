@@ -5,6 +5,7 @@
 
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
+#include "client/buckets/bucket_pins.h"
 #include "client/files/files.h"
 #include "client/files/lock.h"
 #include "client/files/names.h"
@@ -478,7 +479,9 @@ static int command_delete(void *options, const struct cli_arguments *arguments, 
     if (o->recursive || excludes_given(o)) return dsdn_fail(error, DSDN_E_USAGE, "-r and --exclude need an address, such as dsdn://photos/2024/");
     o->input = what.file;
     int rc = session_open(&s, o, error);
-    return session_close(&s, rc ? rc : client_delete_file(s.client, &what, o->dry_run, error));
+    if (!rc) rc = client_delete_file(s.client, &what, o->dry_run, error);
+    if (!rc && !o->dry_run) client_pins_release(s.client); /* it may have been the file of a run */
+    return session_close(&s, rc);
 }
 
 /* ---- the command line ---- */

@@ -5,6 +5,7 @@
 #include "client/buckets/bucket_pins.h"
 #include "client/buckets/space.h"
 #include "client/deploy/service/service.h"
+#include "client/light.h"
 #include "client/money/funds.h"
 #include "client/money/renewal.h"
 #include "client/money/rent.h"
@@ -377,14 +378,12 @@ static int run_action(const struct session *s, const struct action *action, uint
     return rc;
 }
 
-/* `withdraw all` deletes the files of runs, so their pins go too.  That may fund a space, which takes the home's lock. */
-static int begin_action(struct session *s, const struct options *o, const struct action *action, uint64_t units, struct dsdn_error *error)
+/* The action may have deleted the files of runs.  Ending their pins may fund a space, which is a call of its own. */
+static int release_pins(struct dsdn *a, struct dsdn_error *error)
 {
-    if (action != &actions[WITHDRAW] || units)
-        return session_begin_light(s, o, action && action != &actions[DISMISS] ? AGENT_UPKEEP : AGENT_READS, error);
-    int rc = session_open(s, o, error);
-    if (!rc) client_pins_release(s->client);
-    return rc ? rc : agent_begin_light(s->client, AGENT_UPKEEP, error);
+    const int rc = agent_end_light(a, DSDN_OK, error);
+    if (!rc) client_pins_release(a);
+    return rc ? rc : agent_begin_light(a, AGENT_READS, error);
 }
 
 static int command_rent(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -398,11 +397,12 @@ static int command_rent(void *options, const struct cli_arguments *arguments, st
     if (!rc && o->days && !renews) rc = dsdn_fail(error, DSDN_E_USAGE, "--days is for `rent renew`");
     if (!rc && own.metrics) rc = answer_needs_file(own.metrics, error);
     if (rc) return rc;
-    rc = begin_action(&s, o, action, units, error);
+    rc = session_begin_light(&s, o, action && action != &actions[DISMISS] ? AGENT_UPKEEP : AGENT_READS, error);
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */
     if (!rc && action && o->owner) rc = account_check_recipient(session_state(&s), dsdn_public_key(s.client), s.owner, error);
     if (rc) return session_close(&s, rc);
     if (action) rc = run_action(&s, action, units, error);
+    if (!rc && (renews || action == &actions[WITHDRAW])) rc = release_pins(s.client, error);
     if (!rc && !(renews && o->quiet && !o->json)) rc = print_rent(&s, error);
     if (!rc && own.metrics) rc = client_services_fetch(s.client, error);
     int unwritten = own.metrics ? client_rent_write_metrics(s.client, s.owner, own.metrics, rc ? NULL : error) : DSDN_OK;

@@ -3,6 +3,7 @@
 #include "apps/dsdn/image.h"
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/result_bucket.h"
+#include "client/buckets/bucket_pins.h"
 #include "client/deploy/each/each.h"
 #include "client/folders/address.h"
 #include "client/key_backup.h"
@@ -127,6 +128,7 @@ static int run_jobs(struct session *s, struct program *program, struct dsdn_erro
     s->says_once = true;
     const int rc = each_run(&request, &t, &why);
     s->says_once = false;
+    client_pins_release(s->client);
     describe(&t, o->output);
     if (t.finished > t.earlier) client_key_backup_remind(s->client);
     if (!rc) agent_info(s->client, spoken("all jobs are finished, and their outputs are in %s"), o->output);

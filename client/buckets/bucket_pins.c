@@ -2,67 +2,106 @@
 
 #include "client/light.h"
 #include "log/private_dir.h"
-#include "roles/work/queries.h"
+#include "roles/storage/queries.h"
 #include "sinks/buckets/pins.h"
-#include "statemachine/partial.h"
 
 #include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #define FOLDER "pins"
 
-enum { REUSE_MS = 6 * 3600000, HEAD_DIGITS = 64 };
+enum { REUSE_MS = 6 * 3600000, ROOT_DIGITS = 64 };
 
-/* The content of the file HOME/pins/HEAD, where HEAD is the name of the bucket's head in hex. */
+/* The start of a record.  Its uses follow. */
 struct record {
-    uint8_t head[32]; /* the root of the commit that has only the pin; zeros: not known */
-    uint8_t space[4];
-    char bucket[BUCKET_NAME_MAX + 1];
+    uint8_t root[32];
+    uint8_t head[32]; /* the root of the next commit, if that has only added the pin; otherwise zeros */
+    uint8_t until_ms[8], space[4];
+    char bucket[BUCKET_NAME_MAX + 1], name[BUCKET_SNAPSHOT_NAME_MAX + 1];
 };
 
-static int record_path(const struct dsdn *a, const struct bucket_id *id, char path[AGENT_PATH_LEN],
+struct use {
+    uint8_t object[32];
+    uint8_t seen_ms[8]; /* an older state of the log may lack the object although it is not gone */
+};
+
+/* ---- records ---- */
+
+static int record_path(const struct dsdn *a, const uint8_t root[32], char path[AGENT_PATH_LEN],
                        struct dsdn_error *error)
 {
-    char name[sizeof FOLDER + HEAD_DIGITS + 1] = FOLDER "/";
-    dsdn_hex_encode(id->head, 32, name + sizeof FOLDER);
+    char name[sizeof FOLDER + ROOT_DIGITS + 1] = FOLDER "/";
+    dsdn_hex_encode(root, 32, name + sizeof FOLDER);
     return client_path(a->options.home, name, path, error);
 }
 
-static bool read_record(const char *path, struct record *r)
+/* -1: it is missing or unfinished, or its lock is taken. */
+static int open_record(int folder, const char *path, int lock, struct record *r)
 {
-    uint8_t *bytes;
-    size_t len;
-    if (dsdn_io_read_file(&dsdn_io_system, path, sizeof *r, &bytes, &len, NULL)) return false;
-    if (len == sizeof *r) memcpy(r, bytes, len);
-    free(bytes);
-    return len == sizeof *r && !r->bucket[BUCKET_NAME_MAX];
+    const int fd = openat(folder, path, O_RDWR | O_APPEND | O_CLOEXEC);
+    if (fd < 0) return -1;
+    if (flock(fd, lock | LOCK_NB) == 0 && read(fd, r, sizeof *r) == sizeof *r &&
+        !r->bucket[BUCKET_NAME_MAX] && !r->name[BUCKET_SNAPSHOT_NAME_MAX])
+        return fd;
+    close(fd);
+    return -1;
 }
 
-static int write_record(const struct client_space *s, struct bucket *b, const uint8_t *head,
-                        struct dsdn_error *error)
+/* NULL: this home has never pinned. */
+static DIR *open_records(const struct dsdn *a)
+{
+    char folder[AGENT_PATH_LEN];
+    return client_path(a->options.home, FOLDER, folder, NULL) ? NULL : opendir(folder);
+}
+
+/* The next one whose lock can be had; -1: there are no more. */
+static int next_record(DIR *records, int lock, struct record *r)
+{
+    int fd = -1;
+    for (const struct dirent *item; fd < 0 && records && (item = readdir(records));)
+        if (strlen(item->d_name) == ROOT_DIGITS) fd = open_record(dirfd(records), item->d_name, lock, r);
+    return fd;
+}
+
+static int append(int fd, const void *bytes, size_t len, struct dsdn_error *error)
+{
+    errno = ENOSPC; /* the reason of a short write */
+    if (write(fd, bytes, len) == (ssize_t)len && fdatasync(fd) == 0) return DSDN_OK;
+    return dsdn_fail_errno(error, errno, "writing the record of a pin in the home's folder " FOLDER);
+}
+
+/* It is locked before it is written, so nobody finds it whole and unused. */
+static int create_record(const struct dsdn *a, const struct record *r, int *hold, struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN];
-    struct record r = {.head = {0}};
-    if (head) memcpy(r.head, head, 32);
-    dsdn_store32(r.space, s->options.number);
-    (void)snprintf(r.bucket, sizeof r.bucket, "%s", bucket_settings(b)->name);
-    int rc = client_path(s->client->options.home, FOLDER, path, error);
+    int rc = client_path(a->options.home, FOLDER, path, error);
     if (!rc) rc = dsdn_private_dir_make(path, error);
-    if (!rc) rc = record_path(s->client, bucket_id(b), path, error);
-    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, &r, sizeof r, error);
+    if (!rc) rc = record_path(a, r->root, path, error);
+    if (!rc)
+        rc = dsdn_io_open(&dsdn_io_system, path, O_RDWR | O_APPEND | O_CREAT | O_EXCL, 0600, hold, error);
+    if (!rc && flock(*hold, LOCK_SH) != 0) rc = dsdn_fail_errno(error, errno, "locking %.300s", path);
+    return rc ? rc : append(*hold, r, sizeof *r, error);
 }
 
 /* ---- pinning ---- */
 
-static bool is_unchanged(const struct client_space *s, struct bucket *b)
+/* A pin after which nothing has been written, and which lasts long enough; -1: there is none. */
+static int hold_current(const struct client_space *s, struct bucket *b, uint64_t until_ms, struct record *r)
 {
-    char path[AGENT_PATH_LEN];
+    DIR *records = open_records(s->client);
     struct space_status status;
-    struct record r;
+    int fd;
     space_status(s->space, b, &status);
-    return !record_path(s->client, bucket_id(b), path, NULL) && read_record(path, &r) &&
-           dsdn_equal32(r.head, status.root);
+    while ((fd = next_record(records, LOCK_SH, r)) >= 0) {
+        if (dsdn_equal32(r->head, status.root) && dsdn_load64(r->until_ms) + REUSE_MS >= until_ms) break;
+        close(fd);
+    }
+    if (records) closedir(records);
+    return fd;
 }
 
 static int fund(struct client_space *s, struct bucket *b, struct dsdn_error *error)
@@ -70,97 +109,120 @@ static int fund(struct client_space *s, struct bucket *b, struct dsdn_error *err
     return client_space_fund(s, &(struct space_need){.copies = bucket_settings(b)->copies}, error);
 }
 
-static int take_pin(struct client_space *s, struct bucket *b, uint64_t until_ms, uint8_t root[32],
+static int take_new(struct client_space *s, struct bucket *b, uint64_t until_ms, struct record *r,
                     struct dsdn_error *error)
 {
-    char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
     struct bucket_snapshot pin;
     struct space_status status;
     uint64_t serial = 0;
-    int rc = write_record(s, b, NULL, error);
-    if (!rc) rc = fund(s, b, error);
-    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_pin(b, until_ms, name, &serial, error));
+    *r = (struct record){.root = {0}};
+    int rc = fund(s, b, error);
+    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_pin(b, until_ms, r->name, &serial, error));
     if (!rc) rc = client_space_flush(s, error);
     if (!rc) rc = space_reached(s->space, b, serial, BUCKET_LOG, error);
-    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_find(b, name, &pin, error));
+    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_find(b, r->name, &pin, error));
     if (rc) return rc;
-    memcpy(root, pin.commit.root, 32);
     space_status(s->space, b, &status);
-    return status.generation == pin.commit.generation + 1 ? write_record(s, b, status.root, error) : DSDN_OK;
+    memcpy(r->root, pin.commit.root, 32);
+    if (status.generation == pin.commit.generation + 1) memcpy(r->head, status.root, 32);
+    dsdn_store64(r->until_ms, until_ms);
+    dsdn_store32(r->space, s->options.number);
+    (void)snprintf(r->bucket, sizeof r->bucket, "%s", bucket_settings(b)->name);
+    return DSDN_OK;
 }
 
-int client_bucket_pin(struct client_space *s, const char *name, uint64_t stay_ms, uint8_t root[32],
-                      struct dsdn_error *error)
+int client_pin_take(struct client_space *s, const char *name, uint64_t stay_ms, uint8_t root[32], int *hold,
+                    struct dsdn_error *error)
 {
     const uint64_t until_ms = agent_now(s->client) + stay_ms;
-    struct bucket_pins pins;
-    struct space_status status;
+    struct record r;
     struct bucket *b;
     int rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, name, &b, error));
     if (rc) return rc;
-    CLIENT_SPACE_AWAIT(rc, s, error, bucket_pins_read(b, NULL, &pins, error));
-    space_status(s->space, b, &status);
-    if (!rc && pins.newest_until_ms + REUSE_MS >= until_ms &&
-        pins.newest.commit.generation + 1 == status.generation && is_unchanged(s, b))
-        memcpy(root, pins.newest.commit.root, 32);
-    else if (!rc)
-        rc = take_pin(s, b, until_ms, root, error);
+    *hold = hold_current(s, b, until_ms, &r);
+    if (*hold < 0 && !(rc = take_new(s, b, until_ms, &r, error)))
+        rc = create_record(s->client, &r, hold, error);
+    if (!rc) memcpy(root, r.root, 32);
     bucket_release(b);
     return rc;
+}
+
+int client_pin_hold(const struct dsdn *a, const uint8_t root[32])
+{
+    char path[AGENT_PATH_LEN];
+    struct record r;
+    return record_path(a, root, path, NULL) ? -1 : open_record(AT_FDCWD, path, LOCK_SH, &r);
+}
+
+int client_pin_keep_for(const struct dsdn *a, int hold, const uint8_t object[32], struct dsdn_error *error)
+{
+    struct use use;
+    memcpy(use.object, object, 32);
+    dsdn_store64(use.seen_ms, dsdn_head(follower_state(&a->follower))->time_ms);
+    return append(hold, &use, sizeof use, error);
 }
 
 /* ---- releasing ---- */
 
-static bool has_open_run(const struct dsdn *a)
+/* `fd` is behind the start of the record. */
+static bool is_kept(const struct dsdn *a, int fd, const struct record *r)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_table *workloads = dsdn_table_whole(s, dsdn_TABLE_workload);
-    for (uint32_t row = 0; row < workloads->row_end; row++) {
-        const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-        if (dsdn_table_live(workloads, row) && w->kind == DSDN_WORK_IMAGE && w->state <= DSDN_WORK_ASSIGNED &&
-            dsdn_equal32(w->submitter, a->key.public_key))
-            return true;
+    struct use use;
+    ssize_t len;
+    if (agent_now(a) >= dsdn_load64(r->until_ms)) return false;
+    while ((len = read(fd, &use, sizeof use)) == sizeof use) {
+        const uint32_t row = dsdn_object_find(s, use.object);
+        if (dsdn_head(s)->time_ms < dsdn_load64(use.seen_ms)) return true;
+        if (row != DSDN_NO_ROW && !dsdn_object_gone(s, dsdn_object_at(s, row))) return true;
     }
-    return false;
+    return len != 0; /* what cannot be read may have been a use */
 }
 
-static int unpin(struct client_space *s, const char *name, struct dsdn_error *error)
+/* A pin that its owner has locked is an ordinary snapshot. */
+static int unpin(struct client_space *s, const struct record *r, struct dsdn_error *error)
 {
+    struct bucket_snapshot pin;
     struct bucket *b;
-    uint32_t cnt = 0;
     int rc;
-    CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, name, &b, error));
+    CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, r->bucket, &b, error));
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-    rc = fund(s, b, error);
-    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, bucket_unpin(b, UINT64_MAX, &cnt, error));
+    CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_find(b, r->name, &pin, error));
+    if (!rc && !pin.locked_ms && !(rc = fund(s, b, error)))
+        CLIENT_SPACE_AWAIT(rc, s, error, bucket_snapshot_delete(b, r->name, NULL, error));
     if (!rc) rc = client_space_flush(s, error);
-    if (!rc && cnt) agent_info(s->client, TR(s->client, "bucket %s no longer keeps the input of runs"), name);
     bucket_release(b);
-    return rc;
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }
 
-static int release(struct dsdn *a, const char *path, struct dsdn_error *error)
+static int release_if_due(struct dsdn *a, int fd, const struct record *r, struct dsdn_error *error)
 {
+    const struct client_space_options options = {.number = dsdn_load32(r->space), .writes = true};
+    char path[AGENT_PATH_LEN];
     struct client_space *s;
-    struct record r;
-    if (!read_record(path, &r)) return DSDN_OK;
-    const struct client_space_options options = {.number = dsdn_load32(r.space), .writes = true};
-    int rc = client_space_open(a, &options, &s, error);
-    if (!rc) rc = agent_need_log(a, error);
-    if (!rc && !has_open_run(a) && !(rc = unpin(s, r.bucket, error))) (void)unlink(path);
+    int rc = agent_begin(a, AGENT_READS, error);
+    if (rc) return rc;
+    rc = agent_need_log(a, error);
+    const bool is_due = !rc && !is_kept(a, fd, r);
+    if ((rc = agent_end(a, rc)) || !is_due) return rc;
+
+    rc = client_space_open(a, &options, &s, error);
+    if (!rc) rc = unpin(s, r, error);
+    if (!rc) rc = record_path(a, r->root, path, error);
+    if (!rc) (void)unlink(path); /* or else the next command finds the pin gone */
+    if (!rc) agent_info(a, TR(a, "bucket %s no longer keeps the input of earlier runs"), r->bucket);
     client_space_close(s);
     return rc;
 }
 
 void client_pins_release(struct dsdn *a)
 {
-    char folder[AGENT_PATH_LEN], path[AGENT_PATH_LEN];
-    DIR *records = client_path(a->options.home, FOLDER, folder, NULL) ? NULL : opendir(folder);
-    for (const struct dirent *item; records && (item = readdir(records));) {
+    DIR *records = open_records(a);
+    struct record r;
+    for (int fd; !a->stopped && (fd = next_record(records, LOCK_EX, &r)) >= 0; close(fd)) {
         struct dsdn_error why = DSDN_ERROR_INIT;
-        if (strlen(item->d_name) != HEAD_DIGITS || client_path(folder, item->d_name, path, NULL)) continue;
-        if (release(a, path, &why))
+        if (release_if_due(a, fd, &r, &why))
             agent_warn(a, TR(a, "warning: a bucket still keeps the input of runs: %s"), why.message);
     }
     if (records) closedir(records);

@@ -8,6 +8,7 @@
 #include "log/array.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 struct opening {
     const struct input_request *request;
@@ -15,6 +16,7 @@ struct opening {
     struct folders folders;
     struct folder_place place;
     uint8_t root[32]; /* of the version to open; zeros: the head */
+    uint64_t bytes;   /* of the files so far */
     struct bucket_input *input;
 };
 
@@ -55,8 +57,10 @@ static int add_file(struct opening *o, const char *name, const struct bucket_ent
     if (in->file_cnt == LISTING_NODES_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "one run takes at most %d files; --each divides an input",
                          LISTING_NODES_MAX);
+    o->bytes += entry->size;
+    int rc = o->request->job ? client_input_check_size(o->request->job, o->bytes, error) : DSDN_OK;
+    if (rc) return rc;
     if (!ARRAY_ROOM(in->files, in->file_cnt, in->file_cap)) return folder_no_memory(error);
-    int rc;
     CLIENT_SPACE_AWAIT(rc, o->space, error,
                        listing_file_make(o->place.bucket, is_folder ? NULL : entry, path,
                                          about.mode & S_IXUSR, &in->files[in->file_cnt], error));
@@ -169,6 +173,7 @@ static int read_version(struct opening *o, struct dsdn_error *error)
     const struct dsdn_run_options audience = {.is_public = o->request->audience == INPUT_PUBLIC};
     struct bucket_input *in = o->input;
     drop_files(in);
+    o->bytes = 0;
     folder_release(&o->place);
     int rc = folder_resolve(&o->folders, o->request->address, 0, &o->place, error);
     if (rc || (rc = folder_check_exists(&o->place, error))) return rc;
@@ -190,7 +195,7 @@ static int pin(struct opening *o, struct dsdn_error *error)
     const struct input_request *r = o->request;
     const uint64_t stay_ms = client_work_input_stay_ms(r->audience == INPUT_PRIVATE, r->days);
     uint8_t root[32];
-    int rc = client_bucket_pin(o->space, o->place.name, stay_ms, root, error);
+    int rc = client_pin_take(o->space, o->place.name, stay_ms, root, &o->input->pin, error);
     if (rc || dsdn_equal32(root, o->root)) return rc;
     memcpy(o->root, root, 32);
     return read_version(o, error);
@@ -227,13 +232,27 @@ static int open_space(struct opening *o, struct dsdn *a, struct dsdn_error *erro
     return client_space_ask_writers(o->space, &query, NULL, error);
 }
 
+/* The log does not say which release a node has.  One that knows no listings would fail the run, in a slot
+ * that is paid for, and its upkeep would move pinned files.  But no such release can follow this protocol. */
+static int check_protocol(const struct dsdn *a, struct dsdn_error *error)
+{
+    if (dsdn_head(follower_state(&a->follower))->version >= DSDN_PROTOCOL(8, 0, 0)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "this network's nodes read buckets only once it has upgraded to protocol 8.0.0; use "
+                     "--local, or pass a local folder.  Nothing was paid");
+}
+
 int client_input_open(struct dsdn *a, const struct input_request *request, struct bucket_input **input,
                       struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct opening o = {.request = request, .input = calloc(1, sizeof *o.input)};
+    *input = NULL;
+    if (!o.input) return folder_no_memory(error);
     if (request->root) memcpy(o.root, request->root, 32);
-    int rc = o.input ? open_space(&o, a, &why) : folder_no_memory(&why);
+    o.input->pin = request->root ? client_pin_hold(a, request->root) : -1;
+    int rc = open_space(&o, a, &why);
+    if (!rc && request->audience != INPUT_LOCAL) rc = check_protocol(a, &why);
     if (!rc) rc = read_version(&o, &why);
     if (!rc && o.space->options.writes && request->audience != INPUT_LOCAL) rc = pin(&o, &why);
     folder_release(&o.place);
@@ -247,6 +266,7 @@ int client_input_open(struct dsdn *a, const struct input_request *request, struc
 void client_input_close(struct bucket_input *input)
 {
     if (!input) return;
+    if (input->pin >= 0) close(input->pin);
     drop_files(input);
     free(input->files);
     free(input);

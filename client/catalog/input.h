@@ -3,8 +3,7 @@
  *
  * The client reads only the bucket's index.  For each run it writes a listing of the chosen files
  * (sinks/buckets/listing.h), which becomes a layer of the image.  So a listing is stored, encrypted, reused
- * and cached as any layer is, and a node fetches the files themselves from their holders.  A node that knows
- * no listings finds a layer that is no file system, and gives the run up.
+ * and cached as any layer is, and a node fetches the files themselves from their holders.
  *
  * A pin (sinks/buckets/pins.h) keeps that version readable, whatever is written to the bucket afterwards. */
 #ifndef DSDN_CLIENT_CATALOG_INPUT_H
@@ -27,6 +26,8 @@ struct input_request {
     uint32_t space;
     enum input_audience audience;
     uint32_t days; /* as in the options of the run */
+    const struct job
+        *job; /* that will get all its files, so it is refused once they do not fit; may be NULL */
 
     const uint8_t *root; /* that of an earlier input, which has pinned it; NULL: the newest version */
     /* Only the keys from PREFIX + first to PREFIX + last, in the order of the bucket; NULL: no such limit. */
@@ -41,6 +42,7 @@ struct bucket_input {
     char name[BUCKET_NAME_MAX + 1];
     char prefix[FOLDER_KEY_CAP]; /* the key of the file, or that of the folder with its slash, or "" */
     bool is_private, is_file;
+    int pin; /* holds it (client/buckets/bucket_pins.h); -1: this home has none */
     /* Sorted by listing_path_compare, and never empty.  Paths are relative to PREFIX, and are not always
      * UTF-8.  Empty folders are among them. */
     struct listing_file *files;
@@ -78,6 +80,9 @@ size_t client_input_count(const struct dsdn_run_options *options);
 
 /* Checks the target of a choice, and writes it as a relative path.  USAGE. */
 int client_input_target(const char *target, char path[INPUT_TARGET_CAP], struct dsdn_error *error);
+
+/* TOO_LARGE: the nodes of a job cannot be expected to have room for so many more bytes of input. */
+int client_input_check_size(const struct job *j, uint64_t bytes, struct dsdn_error *error);
 
 /* Adds the listing of a choice to a loaded image, above its other layers. */
 int client_input_add(struct image_builder *builder, const struct input_choice *choice, struct job *j,

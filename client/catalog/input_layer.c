@@ -9,6 +9,8 @@
 #include "sinks/exec/vm/identity.h"
 
 #include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 
 size_t client_input_count(const struct dsdn_run_options *options)
@@ -87,20 +89,34 @@ static int add_reads(const struct listing *l, struct job_inputs *in, struct dsdn
     return DSDN_OK;
 }
 
-static int check_size(const struct listing *l, const struct job *j, struct dsdn_error *error)
+/* The log does not show the size of a node's cache, so this goes by the default. */
+int client_input_check_size(const struct job *j, uint64_t bytes, struct dsdn_error *error)
 {
-    enum { USUAL_SHARE_GIB = 10 }; /* half of a node's default cache */
-    const unsigned long long gib = (listing_disk_bytes(l) >> 30) + 1;
-    if (j->image->exact && listing_disk_bytes(l) > DSDN_LAYER_BYTES_MAX)
+    enum { USUAL_SHARE_GIB = 10 }; /* half of that cache */
+    uint64_t all = j->image->inputs.disk_bytes + bytes;
+    if (j->image->exact && bytes > DSDN_LAYER_BYTES_MAX)
         return dsdn_fail(
             error, DSDN_E_TOO_LARGE,
-            "an exact run takes at most 4 GiB from a bucket; use --fast, or divide it with --each");
-    if (!j->local && gib >= USUAL_SHARE_GIB)
-        client_notice(
-            j->client, DSDN_NOTICE_WARNING,
-            TR(j,
-               "warning: a node needs %llu GiB of disk for this input, and may decline it; --each divides an input"),
-            gib);
+            "an exact run takes at most 4 GiB from a bucket; use --fast, or divide the files among "
+            "jobs with --each dsdn://BUCKET/FOLDER and a small enough --group");
+    for (uint32_t i = 0; i < j->image->manifest.layer_cnt; i++)
+        all += 2 * j->image->manifest.layers[i].size; /* a node may extract it */
+    if (j->local || j->options.max_fee || all <= (uint64_t)USUAL_SHARE_GIB << 30) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_TOO_LARGE,
+        "the input and its image exceed the %d GiB that a node keeps for one run; divide the files "
+        "among jobs with --each dsdn://BUCKET/FOLDER and a small enough --group.  If its nodes have "
+        "a larger --layer-cache, give --fee to try anyway",
+        USUAL_SHARE_GIB);
+}
+
+/* The job outlives the input. */
+static int hold_pin(const struct bucket_input *input, struct job_inputs *in, struct dsdn_error *error)
+{
+    if (input->pin < 0) return DSDN_OK;
+    const int fd = fcntl(input->pin, F_DUPFD_CLOEXEC, 0);
+    if (fd < 0) return dsdn_fail_errno(error, errno, "holding the pin of bucket %s", input->name);
+    in->pins[in->pin_cnt++] = fd;
     return DSDN_OK;
 }
 
@@ -129,7 +145,9 @@ int client_input_add(struct image_builder *builder, const struct input_choice *c
     assert(choice->cnt && j->image->manifest.layer_cnt < DSDN_IMAGE_LAYERS_MAX);
     int rc = write_listing(choice, &bytes, error);
     if (!rc) rc = listing_read((struct dsdn_view){bytes.bytes, bytes.len}, &listing, error);
-    if (!rc) rc = check_size(&listing, j, error);
+    if (!rc) rc = client_input_check_size(j, listing_disk_bytes(&listing), error);
+    if (!rc) j->image->inputs.disk_bytes += listing_disk_bytes(&listing);
+    if (!rc) rc = hold_pin(choice->input, &j->image->inputs, error);
     if (!rc) rc = add_reads(&listing, &j->image->inputs, error);
     if (!rc) rc = add_layer(builder, listing.bytes, j, error);
     listing_close(&listing);

@@ -1,6 +1,7 @@
 /* run.c: makes a job of an image, and submits it. */
 #include "client/catalog/run.h"
 
+#include "client/buckets/bucket_pins.h"
 #include "client/catalog/wrap.h"
 #include "client/work/audience.h"
 #include "guest/format.h"
@@ -71,7 +72,7 @@ static int add_bucket(const struct image_run *run, const char *option, enum inpu
 {
     char address[INPUT_ADDRESS_CAP], target[INPUT_TARGET_CAP];
     const struct input_request request = {
-        .address = address, .space = run->space, .audience = audience, .days = j->options.days};
+        .address = address, .space = run->space, .audience = audience, .days = j->options.days, .job = j};
     struct input_choice choice = {.first = 0};
     struct bucket_input *input;
     int rc = client_input_split(option, address, &choice.target, error);
@@ -145,6 +146,7 @@ static int submit(const struct image_run *run, const struct dsdn_run_options *op
     int rc = describe(run, options, &o, &manifest, error);
     if (!rc && run->image) rc = local_image_may_leave(run->image, error);
     if (!rc) rc = client_run_on_terms(run->source->client, &o, &with_images, workload, error);
+    if (!terms->series) client_pins_release(run->source->client); /* a submission deletes the files that are due */
     free(manifest);
     return rc;
 }

@@ -31,6 +31,9 @@ struct job_inputs {
     char *listings[DSDN_IMAGE_LAYERS_MAX]; /* the files of the layers that are listings, each in a folder of its own */
     struct input_read *reads;
     size_t read_cnt, read_cap;
+    int pins[DSDN_IMAGE_LAYERS_MAX]; /* descriptors that hold them (client/buckets/bucket_pins.h) */
+    uint32_t pin_cnt;
+    uint64_t disk_bytes; /* that their files take on a node */
 };
 
 struct job_image {

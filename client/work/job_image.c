@@ -39,6 +39,7 @@ void client_job_free_image(struct job_image *image)
         if (path && unlink(path) == 0) (void)rmdir(dirname(path)); /* or else the builder removes them */
         free(path);
     }
+    while (image->inputs.pin_cnt) close(image->inputs.pins[--image->inputs.pin_cnt]);
     free(image->inputs.reads);
     free(image);
 }

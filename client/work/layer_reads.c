@@ -1,7 +1,8 @@
 /* layer_reads.c: a reader spreads its requests over a chunk's holders, and leaves one that throttles it.  So
  * each holder gets an equal share of each chunk.  Its credit is raised to the sum of its shares, so a run
- * whose nodes had the layers already makes the next one free.  Runs that are under way at once have different
- * inputs, so the credit is raised for the input of each, but never by more than this run's own shares. */
+ * whose nodes had the layers already makes the next one free.  Other runs may be about to use the same
+ * credit: each open one for its input, and each assigned one also for its layers.  So the credit is raised
+ * for those too, but never by more than this run's own shares. */
 #include "client/work/layer_reads.h"
 
 #include "client/money/downloads.h"
@@ -37,16 +38,10 @@ static bool may_pay(const struct dsdn *a)
     return budget != DSDN_READ_BUDGET_NONE;
 }
 
-static uint64_t input_bytes(const struct layer_reads *reads)
+uint64_t client_layer_reads_bytes(const struct layer_reads *reads)
 {
     uint64_t bytes = 0;
     for (size_t i = 0; i < reads->input_cnt; i++) bytes += reads->inputs[i].bytes;
-    return bytes;
-}
-
-uint64_t client_layer_reads_bytes(const struct layer_reads *reads)
-{
-    uint64_t bytes = input_bytes(reads);
     for (uint32_t i = 0; i < reads->layer_cnt; i++) bytes += reads->layers[i].size;
     return bytes;
 }
@@ -57,12 +52,10 @@ uint64_t client_input_read_price(const struct dsdn *a, uint64_t bytes, uint32_t 
     return PRICE_FACTOR * dsdn_mul_div_up(price, bytes * readers, GIB);
 }
 
-/* Nodes often have the layers already, but seldom the input. */
 uint64_t client_layer_reads_price(const struct dsdn *a, const struct layer_reads *reads)
 {
     const uint64_t bytes = client_layer_reads_bytes(reads);
-    if (bytes <= DSDN_PAYMENT_BYTES && input_bytes(reads) * reads->readers < READ_PREPAID_MIN) return 0;
-    return client_input_read_price(a, bytes, reads->readers);
+    return bytes * reads->readers < READ_PREPAID_MIN ? 0 : client_input_read_price(a, bytes, reads->readers);
 }
 
 static int add_share(struct dsdn_buffer *shares, const uint8_t node[32], uint64_t bytes, bool is_input,
@@ -130,25 +123,25 @@ static int share_input(const struct dsdn_state *s, const struct input_read *read
     return rc;
 }
 
-/* Our runs of images that wait or run, besides the one that is being paid for. */
-static uint64_t other_open_runs(const struct dsdn *a)
+/* Our runs of images that have reached a state, and have not ended. */
+static uint64_t open_runs(const struct dsdn *a, uint8_t reached)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     const struct dsdn_table *workloads = dsdn_table_whole(s, dsdn_TABLE_workload);
     uint64_t cnt = 0;
     for (uint32_t row = 0; row < workloads->row_end; row++) {
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-        cnt += dsdn_table_live(workloads, row) && w->kind == DSDN_WORK_IMAGE &&
+        cnt += dsdn_table_live(workloads, row) && w->kind == DSDN_WORK_IMAGE && w->state >= reached &&
                w->state <= DSDN_WORK_ASSIGNED && dsdn_equal32(w->submitter, a->key.public_key);
     }
-    return dsdn_capped_sub(cnt, 1);
+    return cnt;
 }
 
 static int prepay(struct dsdn *a, const struct dsdn_buffer *shares, uint64_t left, struct dsdn_error *error)
 {
     const struct share *all = (const void *)shares->bytes;
     const struct payer payer = client_payer(a);
-    const uint64_t others = other_open_runs(a);
+    const uint64_t open = open_runs(a, DSDN_WORK_QUEUED), assigned = open_runs(a, DSDN_WORK_ASSIGNED);
     int rc = DSDN_OK;
     for (size_t i = 0; !rc && i < shares->len / sizeof *all; i++) {
         uint64_t units = dsdn_mul_div_up(dsdn_read_price(follower_state(&a->follower)), all[i].bytes, GIB);
@@ -156,8 +149,8 @@ static int prepay(struct dsdn *a, const struct dsdn_buffer *shares, uint64_t lef
                         client_fee_bound(a, dsdn_EVENT_transfer, TRANSFER_LEN, 1);
         if (all[i].bytes < READ_PREPAID_MIN || cost > left) continue;
         left -= cost;
-        rc = read_payer_prepay(a->reads, all[i].node, all[i].bytes + others * all[i].input_bytes,
-                               all[i].bytes, error);
+        const uint64_t of_others = open * all[i].input_bytes + assigned * (all[i].bytes - all[i].input_bytes);
+        rc = read_payer_prepay(a->reads, all[i].node, all[i].bytes + of_others, all[i].bytes, error);
     }
     for (uint64_t until_ms = clock_ticks() + WAIT_MS;
          !rc && read_payer_is_prepaying(a->reads) && clock_ticks() < until_ms;)

@@ -33,7 +33,8 @@ uint64_t client_layer_reads_price(const struct dsdn *a, const struct layer_reads
 /* The same for so many bytes of an input and so many nodes, whatever their layers. */
 uint64_t client_input_read_price(const struct dsdn *a, uint64_t bytes, uint32_t readers);
 
-/* For stored layers.  It does not wait for the log, and only warns of a failure. */
+/* For stored layers, before the run is submitted.  It does not wait for the log, and only warns of a failure.
+ */
 void client_layer_reads_pay(struct dsdn *a, const struct layer_reads *reads);
 
 #endif

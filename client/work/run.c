@@ -1,4 +1,5 @@
 /* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
+#include "client/buckets/bucket_pins.h"
 #include "client/work/audience.h"
 #include "client/work/run_secrets.h"
 #include "client/work/job.h"
@@ -148,7 +149,10 @@ static int note_manifest(const struct running *r, const struct dsdn *a, struct d
 {
     uint8_t key[32];
     dsdn_object_key(r->owner, r->objects[JOB_PROGRAM], key);
-    return client_work_note_use(a, key, agent_now(a), error);
+    const struct job_inputs *inputs = &r->job.image->inputs;
+    int rc = client_work_note_use(a, key, agent_now(a), error);
+    for (uint32_t i = 0; !rc && i < inputs->pin_cnt; i++) rc = client_pin_keep_for(a, inputs->pins[i], key, error);
+    return rc;
 }
 
 static int upload_parts(struct running *r, struct dsdn *a, struct dsdn_error *error)
@@ -300,12 +304,12 @@ static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], 
     int rc = check_money(r, a, error);
     if (rc || (rc = store(r, a, error)) || (rc = restore_files(r, a, error))) return rc;
     if (r->terms.privacy && (rc = client_privacy_contract(a, &r->job, &r->terms, error))) return rc;
+    const struct layer_reads reads = client_job_layer_reads(&r->job);
+    client_layer_reads_pay(a, &reads); /* first, so that a client that is killed leaves no run at the free rate */
     rc = submit(r, a, key, error);
     if (rc && a->sent.rejected_cnt && has_lost_a_file(r, a) && !(rc = restore_files(r, a, error)))
         rc = submit(r, a, key, error);
     if (!rc && !r->terms.privacy) rc = restore_files(r, a, error); /* a private file would get a new key */
-    const struct layer_reads reads = client_job_layer_reads(&r->job);
-    if (!rc) client_layer_reads_pay(a, &reads);
     if (!rc) client_work_tidy(a);
     if (!rc && !r->terms.privacy) client_work_tell_stay(a, r->job.options.days);
     return rc;

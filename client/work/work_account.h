@@ -52,7 +52,7 @@ void client_work_owner_of(const struct dsdn *a, const uint8_t *owner, const uint
 int client_work_note_use(const struct dsdn *a, const uint8_t object[32], uint64_t time_ms, struct dsdn_error *error);
 /* The same for the listing of an input, which is used now, and stays only for that long. */
 int client_work_note_listing(const struct dsdn *a, const uint8_t object[32], uint64_t stay_ms, struct dsdn_error *error);
-/* How long the listing and the pin of an input stay: about as long as the other files of such a run. */
+/* How long the listing of an input stays, and its pin at most. */
 uint64_t client_work_input_stay_ms(bool is_private, uint32_t days);
 /* How long it stays after its last use. */
 uint64_t client_work_stay_ms(const struct dsdn *a, const uint8_t object[32]);

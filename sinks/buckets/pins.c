@@ -56,7 +56,6 @@ struct reading {
     uint64_t now_ms;
 };
 
-/* Names sort by their end. */
 static int note_pin(void *self, const struct bucket_snapshot *pin, uint64_t until_ms,
                     struct dsdn_error *error)
 {
@@ -65,9 +64,6 @@ static int note_pin(void *self, const struct bucket_snapshot *pin, uint64_t unti
     (void)error;
     if (until_ms <= r->now_ms) return DSDN_OK;
     pins->oldest_ms = pins->cnt++ ? MIN(pins->oldest_ms, pin->commit.time_ms) : pin->commit.time_ms;
-    if (pin->commit.generation < pins->newest.commit.generation) return DSDN_OK;
-    pins->newest = *pin;
-    pins->newest_until_ms = until_ms;
     return DSDN_OK;
 }
 

@@ -1,8 +1,8 @@
 /* pins.h: snapshots that keep the input of runs readable, and end by themselves.
  *
  * A pin is a snapshot whose name has its end, so any release keeps its files, and the owner can see and
- * delete it.  Upkeep deletes one that has ended.  Nothing else frees a bucket's bytes, so no client has to
- * remember a pin.
+ * delete it.  The client that took it deletes it with the files of its runs (client/buckets/bucket_pins.h).
+ * Upkeep deletes one that has ended, so that client need not return.
  *
  * A listing names the places of packs, which a merge changes (listing.h).  So while a bucket has a pin,
  * upkeep copies no healthy volume, and deletes no chunk that a merge may have replaced since the oldest
@@ -17,12 +17,8 @@
 struct bucket_pins {
     uint32_t cnt;       /* of those that have not ended */
     uint64_t oldest_ms; /* when the first of those was taken */
-    /* Of those, the one of the newest commit that ends last; zeros: none. */
-    struct bucket_snapshot newest;
-    uint64_t newest_until_ms;
 };
 
-/* `commit` NULL: the head. */
 int bucket_pins_read(struct bucket *bucket, const struct bucket_commit *commit, struct bucket_pins *pins,
                      struct dsdn_error *error);
 

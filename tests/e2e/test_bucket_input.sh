@@ -114,4 +114,31 @@ sees coded
 says "download the input at full speed" err
 charged=$(($(metric dsdn_reads_charged_bytes_total) - before))
 [ $charged -gt $((40 << 20)) ] && [ $charged -lt $((280 << 20)) ] || fail "$charged bytes were served on the submitter's credit"
+
+# ---- 100 GB, as copies that share their bytes, are refused before anything is pinned or paid
+
+s3 'coded/copies/[1-1200]' -X PUT -H x-amz-copy-source:/coded/table
+sent() { dsdn-replay inspect "$dev/coordinator/log" --require authorised --format ndjson 2>/dev/null | grep -c WorkloadSubmitted; }
+before="$(pins coded) $(sent)"
+refuses 4 "--each dsdn://" dsdn run sum.py --dir dsdn://coded/copies "${private[@]}"
+says "10 GiB" err
+refuses 4 "at most 4 GiB" dsdn run sum.py --dir dsdn://coded/copies --private --on any
+[ "$(pins coded) $(sent)" = "$before" ] || fail "pins and workloads were $before, and are $(pins coded) $(sent)"
+
+# ---- a pin goes with the files of its runs; those of a public run stay for a week
+
+ends 0 dsdn rent renew
+[ "$(pins open)" = 1 ] || fail "the public run has $(pins open) pins"
+refuses 6 "max_cost" dsdn run sum.py --dir dsdn://open --public --fast --max-cost 0.000001
+[ "$(pins open)" = 1 ] || fail "after a run that was not submitted, there are $(pins open) pins"
+
+# ---- a network that may still have nodes of release 0.5.0
+
+ends 0 dsdn dev clean
+ends 0 env DSDN_ECONOMY=0 DSDN_PROTOCOL=7.0.0 DSDN_OPERATORS=2 DSDN_NODE_COMPUTE_ISOLATION=sandbox dsdn dev start
+ends 0 dsdn sync odd/other dsdn://early
+refuses 1 "protocol 8.0.0" dsdn run sum.py --dir dsdn://early "${private[@]}"
+[ "$(pins early) $(sent)" = "0 0" ] || fail "pins and workloads: $(pins early) $(sent)"
+ends 0 dsdn run sum.py --dir dsdn://early --fast --local
+sees odd/other
 exit "$failed"

@@ -34,6 +34,7 @@ first=$(<out)
 run --no-wait
 second=$(<out)
 ends 0 dsdn rm dsdn://doomed/table
+ends 0 dsdn rent renew
 ends 6 dsdn bucket purge doomed
 says run-input.
 ends 0 dsdn result "$second"
@@ -62,6 +63,8 @@ patience=300 await is_gone || fail "after the contract, $(kept) is still there"
 # ---- the pins go with the files of the runs
 
 [ "$(pins)" = 2 ] || fail "two versions have $(pins) pins"
-ends 0 dsdn rent withdraw all
+ends 0 dsdn rent renew
+says "of workloads whose results are final" err
 [ "$(pins)" = 0 ] || fail "$(pins) pins have outlasted the files of their runs"
+ends 0 dsdn bucket purge doomed
 exit "$failed"

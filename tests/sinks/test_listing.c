@@ -2,6 +2,7 @@
 #include "sinks/buckets/listing_erofs.h"
 #include "sinks/buckets/listing_fetch.h"
 #include "sinks/buckets/pins.h"
+#include "sinks/buckets/private.h"
 #include "sinks/images/layer.h"
 #include "tests/support/merge_rig.h"
 #include "tests/support/skip.h"
@@ -178,6 +179,10 @@ static void a_reader_gets_no_key_of_a_neighbour_and_reads_a_shared_leaf_once(voi
         free(e);
     }
     assert_null(memmem(bytes.bytes, bytes.len, rig.key.secret, 32));
+    const struct bucket_commit *commit = &s->bucket->commit;
+    assert_true(commit->run_cnt > 0);
+    for (uint32_t i = 0; i < commit->run_cnt; i++) /* the index has the keys of all files */
+        assert_null(memmem(bytes.bytes, bytes.len, commit->runs[i].key, 32));
     assert_int_equal(read_listing(&listing), DSDN_OK);
     struct listing_walk walk = listing_walk_begin(&listing);
     assert_true(listing_walk_range(&walk, &range) && range.len <= DSDN_LEAF_BYTES);
