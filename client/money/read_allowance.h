@@ -11,8 +11,10 @@
 /* Amounts are base units. */
 struct read_allowance {
     uint64_t price; /* of a GiB, with a margin for fees; 0: the network's reads are free */
-    bool pays;      /* otherwise there is no limit */
-    uint64_t left;  /* of this month's budget, at the start */
+    bool is_limited;
+    bool pays;     /* what is left covers a payment; otherwise nodes serve at their free rate */
+    uint64_t left; /* of this month's budget, at the start */
+    uint64_t payment;
     uint64_t taken_bytes;
 };
 

@@ -6,8 +6,9 @@
 
 struct read_payer;
 
-/* Sets *left to what this month's budget still allows, in base units.  False: the payer, which may be NULL,
- * pays nothing in any month, because its budget is 0 or its ledger cannot be read. */
-bool read_payer_budget_left(const struct read_payer *p, uint64_t *left);
+/* Sets *left to what this month's budget still allows, and *payment to the least that buys anything, in base
+ * units.  False: the payer, which may be NULL, pays nothing in any month, because its budget is 0 or its
+ * ledger cannot be read. */
+bool read_payer_budget_left(const struct read_payer *p, uint64_t *left, uint64_t *payment);
 
 #endif

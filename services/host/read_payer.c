@@ -171,15 +171,22 @@ void read_payer_advise(struct read_payer *p, const char *advice)
     if (p) p->advice = advice;
 }
 
+static uint64_t cost_of_payment(const struct read_payer *p)
+{
+    return units_of_payment(p) + gas_fee(p, 1) + dsdn_row_price(state_of(p), 1) +
+           dsdn_whole(DSDN_SETTING(state_of(p), transfer_fee));
+}
+
 static int check_can_pay(const struct read_payer *p, const struct read_ledger *l, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN], key[65];
-    uint64_t cost = units_of_payment(p) + gas_fee(p, 1) + dsdn_row_price(state_of(p), 1) +
-                    dsdn_whole(DSDN_SETTING(state_of(p), transfer_fee));
+    const uint64_t cost = cost_of_payment(p);
     dsdn_hex_encode(p->options.payer.key->public_key, 32, key);
     if (p->declined) return dsdn_fail(error, DSDN_E_INTERRUPTED, "the payment was declined");
     if (cost > p->options.budget)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the read budget allows no payment; raise --read-budget");
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the read budget is below one payment, of %s tokens; raise --read-budget",
+                         cli_tokens_text(cost, tokens));
     if (l->totals.spent + cost > p->options.budget)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "this month's read budget of %s tokens is used up; raise --read-budget",
@@ -425,11 +432,12 @@ bool read_payer_is_prepaying(const struct read_payer *p)
     return false;
 }
 
-bool read_payer_budget_left(const struct read_payer *p, uint64_t *left)
+bool read_payer_budget_left(const struct read_payer *p, uint64_t *left, uint64_t *payment)
 {
     struct read_ledger l;
     if (!p || p->options.budget == NO_BUDGET || open_ledger(p, &l, NULL)) return false;
     *left = dsdn_capped_sub(p->options.budget, l.totals.spent);
+    *payment = cost_of_payment(p);
     read_ledger_close(&l);
     return true;
 }

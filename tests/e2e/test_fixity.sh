@@ -117,7 +117,8 @@ is ".resumed and .finished and .files_read == 1 and .bytes_to_read < 9000000 and
 await passes bucket verify maps --read-data --read-budget 0 || fail "the next check: $(cat out err)"
 says "at the nodes' free rate"
 ! file_has resumed out || fail "a finished check is resumed"
-ends 6 dsdn bucket verify maps --read-data --read-budget 0.05
+refuses 6 "is below one payment, of 2.5" dsdn bucket verify maps --read-data --read-budget 0.05
+says "0 tokens, at the nodes' free rate"
 ends 0 dsdn bucket verify maps --read-data --restart --json
 is '(.resumed | not) and .bytes_to_read > 16000000'
 
