@@ -297,7 +297,6 @@ static void put_execution(struct dsdn_text *t, const struct dsdn_state *s, const
 bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, const uint8_t workload[32])
 {
     static const char *const states[] = {"queued", "running", NULL, "failed", "cancelled"};
-    static const char *const endings[] = {[REPORT_UNSEEN] = "ended", [REPORT_SUCCEEDED] = "done", [REPORT_FAILED] = "failed"};
     const struct dsdn_state *s = client->connected ? follower_state(&client->follower) : NULL;
     uint32_t row = s ? dsdn_workload_find(s, workload) : DSDN_NO_ROW;
     client_describe_id(t, "id", workload);
@@ -307,7 +306,7 @@ bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, co
     const uint8_t *nodes[3] = {w->node};
     uint32_t node_cnt = execution != DSDN_NO_ROW ? dsdn_work_finders(w, dsdn_execution_at(s, execution), nodes) : w->state == DSDN_WORK_ASSIGNED;
     const struct work_ending ending = client_ending_of(client, workload);
-    dsdn_text_member_string(t, "state", w->state == DSDN_WORK_DONE ? endings[ending.kind] : states[w->state]);
+    dsdn_text_member_string(t, "state", w->state == DSDN_WORK_DONE ? report_ending_state(ending.kind) : states[w->state]);
     dsdn_text_member_string(t, "kind", report_workload_kind(w));
     if (w->kind == DSDN_WORK_IMAGE) dsdn_text_member_string(t, "mode", dsdn_work_exact(w) ? "exact" : "fast");
     dsdn_text_member_string(t, "pricing", w->pricing == DSDN_PRICING_AUCTION ? "auction" : w->pricing == DSDN_PRICING_CONTRACT ? "contract" : "tariff");

@@ -13,6 +13,11 @@ const char *report_workload_kind(const struct dsdn_row_workload *w)
     return w->kind == DSDN_WORK_WASM ? "wasm" : w->kind == DSDN_WORK_VM ? "linux" : w->kind == DSDN_WORK_GPU ? "gpu" : "matrix";
 }
 
+const char *report_ending_state(enum report_ending ending)
+{
+    return ending == REPORT_SUCCEEDED ? "done" : ending == REPORT_FAILED ? "failed" : "ended";
+}
+
 /* Those that came to the result, each of which is paid; returns how many. */
 static uint32_t name_nodes(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
                            char out[NODES_LEN])

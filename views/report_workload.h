@@ -13,6 +13,9 @@ bool report_image_run(const struct report *r, const struct dsdn_row_workload *w,
 /* How the program of a completed workload has ended, which the log does not say. */
 enum report_ending { REPORT_UNSEEN, REPORT_SUCCEEDED, REPORT_FAILED };
 
+/* The state of a run that has a result: `done` needs a program that was seen to exit with status 0. */
+const char *report_ending_state(enum report_ending ending);
+
 /* report_workload for somebody who has seen its result. */
 void report_workload_seen(const struct report *r, const struct dsdn_row_workload *w, enum report_ending ending,
                           const char *program, const char *input);

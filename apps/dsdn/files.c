@@ -1,11 +1,11 @@
 /* files.c: `upload`, `put`, `get`, `list` and `delete`. */
-#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
 #include "client/buckets/bucket_pins.h"
+#include "client/buckets/outdated.h"
 #include "client/files/files.h"
 #include "client/files/lock.h"
 #include "client/files/names.h"
@@ -260,7 +260,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
     if (rc == DSDN_E_NOT_FOUND) rc = client_work_find_file(s->client, s->owner, file, object, error);
     if (rc) return rc;
     dsdn_hex_encode(object, 32, hex);
-    bool by_object = strlen(file) >= NAMES_PREFIX_MIN && strncasecmp(file, hex, strlen(file)) == 0;
+    const bool by_object = client_names_is_id(file, object);
     if (by_object && o->owner && !o->output) /* another user does not choose file names on this disk */
         return dsdn_fail(error, DSDN_E_USAGE, "another owner's object needs -o FILE; - is standard output");
     if ((rc = choose_output(o, by_object ? "./" : file, buffer, &path, error))) return rc;
@@ -280,7 +280,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
     if (!rc) client_describe_file(note_action("download"), &info);
     session_note_file(s, object);
     if (!rc && path[strlen(path) - 1] == '/') agent_info(s->client, "%s", info.name);
-    if (!rc && !by_object && !o->dry_run) rc = outdated_check(s->client, s->owner, error);
+    if (!rc && !by_object && !o->dry_run) rc = client_outdated_check(s->client, s->owner, error);
     return output.code ? client_fail(error, &output) : rc;
 }
 

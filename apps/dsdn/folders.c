@@ -1,10 +1,10 @@
 /* folders.c: `sync`, `mv` and `share`, and `upload`, `get` and `delete` for buckets. */
 #include "apps/dsdn/backup_keys.h"
-#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/bucket_settings.h"
 #include "apps/dsdn/excludes.h"
+#include "client/buckets/outdated.h"
 #include "client/files/tier.h"
 #include "log/typed.h"
 #include "views/address.h"
@@ -110,7 +110,7 @@ static int check_outdated(struct visit *v, struct dsdn_error *error)
 {
     const struct options *o = v->session.options;
     if (o->at || o->versions.id || o->dry_run) return DSDN_OK;
-    return outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, error);
+    return client_outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, "download", getenv, error);
 }
 
 static int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

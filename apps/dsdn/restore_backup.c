@@ -3,12 +3,14 @@
 #include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/lock.h"
-#include "apps/dsdn/outdated.h"
 #include "apps/dsdn/recover.h"
 #include "client/backup/restore.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/spares.h"
+#include "client/buckets/outdated.h"
 #include "services/host/read_advice.h"
+
+#include <stdlib.h>
 
 /* Options that only this file reads. */
 static struct recover_flags own;
@@ -87,7 +89,8 @@ static int restore(struct visit *v, const struct folder_address *source, const c
             rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; --at or --before restores an earlier state",
                            c.check.choice.altered.message);
         else if (!rc && !at && !v->folders.options.dry_run)
-            rc = outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, error);
+            rc = client_outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, "download",
+                                              getenv, error);
     }
     backup_check_free(&c.check);
     backup_home_free(&home);

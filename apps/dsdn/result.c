@@ -144,7 +144,7 @@ static int fetch_result(const struct session *s, const uint8_t workload[32], str
     note_workload(s, workload);
     if (!rc && s->client->connected) tell_where(s, workload);
     if (!rc && result->has_stderr && !s->options->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
-    if (!rc && !client_product_of(result)) rc = write_bucket_output(s->options, s->client, workload, result, error);
+    if (!rc) rc = write_bucket_output(s->options, s->client, workload, result, error);
     if (!rc) rc = client_product_of(result) ? write_product(s->options, s->client, result, error) : write_result(s->options, result, error);
     dsdn_free_result(result);
     return rc;

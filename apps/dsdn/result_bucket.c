@@ -2,7 +2,6 @@
 
 #include "client/folders/address.h"
 #include "client/key_backup.h"
-#include "roles/dsdn.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -30,35 +29,26 @@ struct run_output bucket_output_of(const struct options *o, struct dsdn *client)
                                .variable = getenv};
 }
 
-/* `dsdn result` has no audience.  If the run's input has been deleted, it counts as private. */
-static bool was_public(const struct dsdn *a, const uint8_t workload[32])
-{
-    const struct dsdn_state *s = follower_state(&a->follower);
-    const uint32_t row = dsdn_workload_find(s, workload);
-    if (row == DSDN_NO_ROW) return false;
-    const uint8_t *input = dsdn_workload_at(s, row)->input;
-    const uint32_t object = dsdn_object_find(s, input);
-    return dsdn_zero32(input) || (object != DSDN_NO_ROW && !dsdn_object_at(s, object)->enc);
-}
-
-static int commit(struct run_output *out, const struct dsdn_result *result, struct dsdn_error *error)
+static int commit(struct run_output *out, const uint8_t *workload, const struct dsdn_result *result,
+                  struct dsdn_error *error)
 {
     struct dsdn *a = out->client;
     char size[METER_SIZE_CAP];
-    const int rc = run_output_save(out, result, error);
+    const int rc = run_output_save(out, workload, result, error);
     if (rc) return rc;
     agent_info(a, spoken("%s (%s) committed to %s"), SPOKEN_COUNTED(out->files, "file", "files"),
                meter_size(out->bytes, size), out->address);
-    client_describe_name(answer_details(), "output_folder", out->address);
-    dsdn_text_member_u64(answer_details(), "output_files", out->files);
+    run_output_describe(answer_details(), out);
     client_key_backup_remind(a);
     return DSDN_OK;
 }
 
 /* Without a result it only checks. */
-static int use_bucket(struct run_output out, const struct dsdn_result *result, struct dsdn_error *error)
+static int use_bucket(struct run_output out, const uint8_t *workload, const struct dsdn_result *result,
+                      struct dsdn_error *error)
 {
-    return result ? commit(&out, result, error) : run_output_close(&out, run_output_open(&out, error));
+    return result ? commit(&out, workload, result, error)
+                  : run_output_close(&out, run_output_open(&out, error));
 }
 
 static int use_bucket_from_here(const struct options *o, const struct dsdn_result *result,
@@ -70,7 +60,7 @@ static int use_bucket_from_here(const struct options *o, const struct dsdn_resul
     int rc = dev_choose_home(&online, error);
     if (rc) return rc;
     rc = session_open(&s, &online, error);
-    if (!rc) rc = use_bucket(bucket_output_of(o, s.client), result, error);
+    if (!rc) rc = use_bucket(bucket_output_of(o, s.client), NULL, result, error);
     (void)signal(SIGINT, SIG_DFL); /* a local run does not poll, and ends with this process */
     (void)signal(SIGTERM, SIG_DFL);
     return session_close(&s, rc);
@@ -79,27 +69,19 @@ static int use_bucket_from_here(const struct options *o, const struct dsdn_resul
 int check_bucket_output(const struct options *o, struct dsdn *client, struct dsdn_error *error)
 {
     if (!output_is_bucket(o)) return DSDN_OK;
-    return client ? use_bucket(bucket_output_of(o, client), NULL, error)
+    return client ? use_bucket(bucket_output_of(o, client), NULL, NULL, error)
                   : use_bucket_from_here(o, NULL, error);
 }
 
 int write_bucket_output(const struct options *o, struct dsdn *client, const uint8_t *workload,
                         const struct dsdn_result *result, struct dsdn_error *error)
 {
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    char hex[65];
     if (!output_is_bucket(o) || is_written) return DSDN_OK;
     is_written = true;
     if (result->failure.code) {
         answer_warn(spoken("nothing was written to %s, because the run did not succeed"), o->output);
         return DSDN_OK;
     }
-    if (!client) return use_bucket_from_here(o, result, error);
-    struct run_output out = bucket_output_of(o, client);
-    out.is_public |= was_public(client, workload);
-    const int rc = use_bucket(out, result, &why);
-    if (!rc || rc == DSDN_E_INTERRUPTED) return rc ? client_fail(error, &why) : DSDN_OK;
-    dsdn_hex_encode(workload, 8, hex);
-    return dsdn_fail(error, rc, "%.300s.  The nodes keep the result, and `dsdn result %s` fetches it again",
-                     why.message, hex);
+    return client ? use_bucket(bucket_output_of(o, client), workload, result, error)
+                  : use_bucket_from_here(o, result, error);
 }

@@ -11,6 +11,7 @@
 #include "apps/dsdn/places.h"
 #include "client/buckets/bucket_health.h"
 #include "client/buckets/damage.h"
+#include "client/buckets/outdated.h"
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/private_dir.h"
@@ -447,6 +448,13 @@ static void print_files(const struct call *c)
     dsdn_text_member_u64(answer_details(), "files_failed", c->visit.folders.totals.failed);
 }
 
+static int check_outdated(struct call *c, struct dsdn_error *error)
+{
+    struct visit *v = &c->visit;
+    if (c->options->at) return DSDN_OK;
+    return client_outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, "check", getenv, error);
+}
+
 /* The gravest comes first. */
 static int judge(const struct call *c, struct dsdn_error *error)
 {
@@ -517,7 +525,7 @@ static int verify_data(struct call *c, struct dsdn_error *error)
     print_copies(c, !rc);
     if (c->has_files) print_files(c);
     if (!rc) {
-        (void)judge(c, &why);
+        if (!judge(c, &why)) (void)check_outdated(c, &why);
         rc = write_report(c, &why, error);
     }
     if (!rc) rc = client_check_journal_end(&c->journal, error);
@@ -558,6 +566,7 @@ int command_bucket_verify(const struct options *o, bool restarts, const struct c
         return dsdn_fail(error, DSDN_E_USAGE, "-o must name a local folder for the report");
     rc = visit_open_as(&c.visit, o, (struct client_space_options){.nodes_only = true}, error);
     if (!rc) rc = reads ? verify_data(&c, error) : verify_index(&c, error);
+    if (!rc && !reads) rc = check_outdated(&c, error);
     folder_verify_close(&c.files);
     client_copy_check_free(&c.copies);
     client_check_journal_close(&c.journal);

@@ -16,6 +16,18 @@ enum { EXACT_LAYERS = 4 }; /* the machine of an exact run has places for these *
 
 /* ---- any program ---- */
 
+static int check_local_files(const struct dsdn_run_options *o, struct dsdn_error *error)
+{
+    const char *const paths[] = {o->program, o->input, o->store};
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+        if (paths[i] && folder_is_address(paths[i]))
+            return dsdn_fail(
+                error, DSDN_E_USAGE,
+                "%.200s is not a file of this machine; a script or an image reads a bucket with --dir",
+                paths[i]);
+    return DSDN_OK;
+}
+
 static int begin(struct program *p, const struct program_request *r, const struct dsdn_options *callbacks,
                  struct dsdn *client, struct dsdn_error *error)
 {
@@ -23,7 +35,8 @@ static int begin(struct program *p, const struct program_request *r, const struc
                           .run = {.source = &p->source, .mode = r->mode, .space = r->space}};
     p->options.struct_size = sizeof p->options;
     p->options.is_public = !r->is_local && !r->is_private;
-    const int rc = image_source_open(&p->source, &r->images, callbacks, client, error);
+    int rc = image_source_open(&p->source, &r->images, callbacks, client, error);
+    if (!rc) rc = check_local_files(&r->run, error);
     return rc ? rc : client_take_piped_input(callbacks, &p->options, &p->input, error);
 }
 
@@ -90,6 +103,13 @@ static uint32_t nodes_of(const struct program *p, const struct program_request *
     return intent_compile((struct intent){i.type, i.priority, INTENT_PUBLIC}).nodes;
 }
 
+int program_refuse_image_option(const char *name, bool is_of_library, struct dsdn_error *error)
+{
+    if (is_of_library)
+        return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for scripts and images", name);
+    return dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect: it applies only to scripts and images", name);
+}
+
 /* Emulation serves only to make nodes agree. */
 static int take_intent(struct program *p, const struct program_request *r, const char *name,
                        struct dsdn_error *error)
@@ -99,8 +119,7 @@ static int take_intent(struct program *p, const struct program_request *r, const
     const bool is_image = p->run.image != NULL;
     if (r->requirements) return client_job_refuse_unused("--requirements", "Python scripts", error);
     if (!is_image && r->image_option)
-        return dsdn_fail(error, DSDN_E_USAGE, "--%s has no effect: it applies only to scripts and images",
-                         r->image_option);
+        return program_refuse_image_option(r->image_option, r->is_of_library, error);
     (void)snprintf(p->name, sizeof p->name, "%.*s%s", NAME_MAX, name, is_image ? "" : ".wasm");
     o->program = p->name;
     if (!is_image && !o->steps) o->steps = spec.steps;

@@ -49,6 +49,8 @@ struct program {
 };
 
 bool program_is_project(const char *path);
+/* Fails with USAGE, for an `image_option`. */
+int program_refuse_image_option(const char *name, bool is_of_library, struct dsdn_error *error);
 
 /* `client` is NULL without a network, which only a local run can do without.  Close the program after a
  * failure too, and before the client. */

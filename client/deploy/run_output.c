@@ -2,9 +2,12 @@
 
 #include "client/buckets/bucket_lock.h"
 #include "client/buckets/space_guest.h"
+#include "client/describe.h"
 #include "client/folders/address.h"
 #include "client/work/audience.h"
+#include "client/work/product.h"
 #include "log/array.h"
+#include "roles/dsdn.h"
 #include "sinks/buckets/seal.h"
 #include "sinks/buckets/stream.h"
 #include "sinks/exec/wasi/image.h"
@@ -31,6 +34,10 @@ static void drop_changes(struct run_output *o)
 
 static int parse(const char *text, struct folder_address *address, struct dsdn_error *error)
 {
+    if (!folder_is_address(text))
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "the output %.200s is not a folder of a bucket, such as " FOLDER_SCHEME "NAME/FOLDER", text);
     const int rc = folder_address_parse(text, address, error);
     if (rc || *address->name) return rc;
     return dsdn_fail(error, DSDN_E_USAGE,
@@ -348,7 +355,9 @@ int run_output_publish(struct run_output *o, struct dsdn_error *error)
     return rc ? rc : seal_at_gateway(o, error);
 }
 
-int run_output_save(struct run_output *o, const struct dsdn_result *result, struct dsdn_error *error)
+/* ---- a single run ---- */
+
+static int save(struct run_output *o, const struct dsdn_result *result, struct dsdn_error *error)
 {
     int rc = DSDN_E_EXISTS;
     for (int i = 0; rc == DSDN_E_EXISTS && i < RUN_OUTPUT_TRIES; i++) {
@@ -358,4 +367,37 @@ int run_output_save(struct run_output *o, const struct dsdn_result *result, stru
         rc = run_output_close(o, rc ? rc : run_output_publish(o, error));
     }
     return rc;
+}
+
+/* If the run's input has been deleted, it counts as private. */
+static bool was_public(const struct dsdn *a, const uint8_t workload[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const uint32_t row = dsdn_workload_find(s, workload);
+    if (row == DSDN_NO_ROW) return false;
+    const uint8_t *input = dsdn_workload_at(s, row)->input;
+    const uint32_t object = dsdn_object_find(s, input);
+    return dsdn_zero32(input) || (object != DSDN_NO_ROW && !dsdn_object_at(s, object)->enc);
+}
+
+int run_output_save(struct run_output *o, const uint8_t *workload, const struct dsdn_result *result,
+                    struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    char hex[65];
+    if (client_product_of(result))
+        return dsdn_fail(error, DSDN_E_USAGE, "a product is written to a file, and not to a bucket");
+    if (!workload || dsdn_zero32(workload)) return save(o, result, error);
+    o->is_public |= was_public(o->client, workload);
+    const int rc = save(o, result, &why);
+    if (!rc || rc == DSDN_E_INTERRUPTED) return rc ? client_fail(error, &why) : DSDN_OK;
+    dsdn_hex_encode(workload, 8, hex);
+    return dsdn_fail(error, rc, "%.300s.  The nodes keep the result, and `dsdn result %s` fetches it again",
+                     why.message, hex);
+}
+
+void run_output_describe(struct dsdn_text *t, const struct run_output *o)
+{
+    client_describe_name(t, "output_folder", o->address);
+    dsdn_text_member_u64(t, "output_files", o->files);
 }

@@ -71,7 +71,13 @@ int run_output_write(struct run_output *o, struct dsdn_error *error);
 /* Waits until the log has all transactions.  EXISTS: one of them has lost. */
 int run_output_publish(struct run_output *o, struct dsdn_error *error);
 
-/* All of the above, for the result of a single run. */
-int run_output_save(struct run_output *o, const struct dsdn_result *result, struct dsdn_error *error);
+/* ---- a single run ---- */
+
+/* All of the above, for a run that has succeeded.  `workload` is NULL or zeros if it ran on this machine;
+ * otherwise the log tells whether it was public. */
+int run_output_save(struct run_output *o, const uint8_t *workload, const struct dsdn_result *result,
+                    struct dsdn_error *error);
+/* Writes the members `output_folder` and `output_files`. */
+void run_output_describe(struct dsdn_text *t, const struct run_output *o);
 
 #endif

@@ -280,3 +280,10 @@ int client_names_find(struct dsdn *a, const uint8_t *owner, const char *text, ui
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
                      "the log has no such object of this owner; to resume an interrupted upload, run it again");
 }
+
+bool client_names_is_id(const char *text, const uint8_t object[32])
+{
+    char hex[65];
+    dsdn_hex_encode(object, 32, hex);
+    return strlen(text) >= NAMES_PREFIX_MIN && strncasecmp(text, hex, strlen(text)) == 0;
+}

@@ -9,6 +9,9 @@
 
 enum { NAMES_PREFIX_MIN = 7 }; /* hex digits of a short object ID */
 
+/* The text that was resolved to this object is its ID or a prefix of that, and so means one fixed version. */
+bool client_names_is_id(const char *text, const uint8_t object[32]);
+
 struct names {
     struct dsdn *agent;
     uint8_t owner[32];

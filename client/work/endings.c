@@ -1,5 +1,6 @@
 #include "client/work/endings.h"
 
+#include "client/work/trial.h"
 #include "client/work/work_records.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
@@ -38,34 +39,55 @@ static struct work_ending ending_from(uint8_t status, uint32_t code)
     return ending;
 }
 
+static bool read_record(const struct dsdn *a, const uint8_t workload[32], const struct dsdn_row_execution *x,
+                        uint8_t record[RECORD_LEN])
+{
+    const struct work_record where = {a->options.home, FOLDER, workload};
+    size_t len;
+    if (!where.home || client_work_record_read(where, record, RECORD_LEN, &len, NULL)) return false;
+    return len == RECORD_LEN && dsdn_equal32(record, x->output_hash);
+}
+
+static void write_record(const struct dsdn *a, const uint8_t workload[32], uint8_t status, uint32_t code)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_row_execution *x = execution_of(s, workload);
+    uint8_t record[RECORD_LEN];
+    if (!x) return;
+    memcpy(record, x->output_hash, 32);
+    record[STATUS_AT] = status;
+    dsdn_store32(record + CODE_AT, code);
+    (void)client_work_record_write((struct work_record){a->options.home, FOLDER, workload}, s,
+                                   (struct dsdn_view){record, sizeof record}, NULL);
+}
+
 struct work_ending client_ending_of(const struct dsdn *a, const uint8_t workload[32])
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     const struct dsdn_row_execution *x = execution_of(s, workload);
     const struct work_ending unknown = {.kind = REPORT_UNSEEN};
     uint8_t record[RECORD_LEN];
-    size_t len;
     if (!x) return unknown;
     const struct dsdn_row_workload *w = dsdn_workload_at(s, dsdn_workload_find(s, workload));
-    if (w->kind == DSDN_WORK_MATRIX) return ending_from(DSDN_WASM_RETURNED, 0); /* it has no program */
+    const bool is_noted = read_record(a, workload, x, record);
+    if (w->kind == DSDN_WORK_MATRIX) /* it has no program, and only a wrong one is noted */
+        return is_noted ? (struct work_ending){REPORT_FAILED, "the product is wrong"}
+                        : ending_from(DSDN_WASM_RETURNED, 0);
+    if (a->options.home && client_trial_compare(a->options.home, s, workload, NULL) == DSDN_E_PROOF)
+        return (struct work_ending){REPORT_FAILED, ENDING_FALSE};
     if (w->kind == DSDN_WORK_WASM && x->instructions > w->steps_max) return ending_from(DSDN_WASM_USED_UP, 0);
-    const struct work_record where = {a->options.home, FOLDER, workload};
-    if (!where.home || client_work_record_read(where, record, sizeof record, &len, NULL)) return unknown;
-    if (len != sizeof record || !dsdn_equal32(record, x->output_hash)) return unknown;
-    return ending_from(record[STATUS_AT], dsdn_load32(record + CODE_AT));
+    return is_noted ? ending_from(record[STATUS_AT], dsdn_load32(record + CODE_AT)) : unknown;
 }
 
 void client_ending_note(const struct dsdn *a, const uint8_t workload[32], const struct dsdn_answer *answer)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_row_execution *x = execution_of(s, workload);
-    uint8_t record[RECORD_LEN];
-    if (!x || client_ending_of(a, workload).kind != REPORT_UNSEEN) return;
-    memcpy(record, x->output_hash, 32);
-    record[STATUS_AT] = answer->status;
-    dsdn_store32(record + CODE_AT, answer->code);
-    (void)client_work_record_write((struct work_record){a->options.home, FOLDER, workload}, s,
-                                   (struct dsdn_view){record, sizeof record}, NULL);
+    if (client_ending_of(a, workload).kind == REPORT_UNSEEN)
+        write_record(a, workload, answer->status, answer->code);
+}
+
+void client_ending_note_wrong_product(const struct dsdn *a, const uint8_t workload[32])
+{
+    write_record(a, workload, DSDN_WASM_TRAPPED, 0);
 }
 
 /* ---- fetching ---- */

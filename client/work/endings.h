@@ -2,6 +2,7 @@
  *
  * The log says only that nodes have completed a run.  Whether its program succeeded is in the result, where a
  * private run keeps it secret.  So a run counts as done only once this home has seen it exit with status 0.
+ * A result that contradicts the trial (trial.h) has failed, whatever it says.
  * Each ending is noted when its result is fetched, and outlasts the result on the nodes. */
 #ifndef DSDN_CLIENT_WORK_ENDINGS_H
 #define DSDN_CLIENT_WORK_ENDINGS_H
@@ -10,9 +11,11 @@
 #include "sinks/exec/answer.h"
 #include "views/report_workload.h"
 
+#define ENDING_FALSE "false: the trial on this machine had another result"
+
 struct work_ending {
     enum report_ending kind;
-    char words[sizeof "the program " + DSDN_ANSWER_WORD]; /* of a failure */
+    char words[sizeof ENDING_FALSE + DSDN_ANSWER_WORD]; /* of a failure */
 };
 
 /* Unknown also while the workload has no result.  This and the next read the state. */
@@ -20,6 +23,7 @@ struct work_ending client_ending_of(const struct dsdn *a, const uint8_t workload
 
 /* `answer` is the workload's result, decrypted.  If the home cannot be written, the ending stays unknown. */
 void client_ending_note(const struct dsdn *a, const uint8_t workload[32], const struct dsdn_answer *answer);
+void client_ending_note_wrong_product(const struct dsdn *a, const uint8_t workload[32]);
 
 /* Fetches the result of a workload whose ending is unknown, or with NULL the small ones among ours.  What
  * cannot be fetched stays unknown. */

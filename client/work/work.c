@@ -178,6 +178,7 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
             rc = client_product_download(client, workload, r, error);
         else if (!rc)
             rc = download_best(client, workload, with_store, r, error);
+        if (!rc && r->product.proof_len) client_ending_note_wrong_product(client, workload);
         if (rc && rc != DSDN_E_INTERRUPTED && differs(client, workload)) agent_warn(client, "%s", doubt.message);
         rc = agent_end(client, rc);
     }

@@ -120,7 +120,8 @@ int client_workloads_report(const struct dsdn *a, const struct report *r, const 
         report_workload(r, n.workload, n.of[0], n.of[1]);
     else
         report_workload_seen(r, n.workload, ending.kind, n.of[0], n.of[1]);
-    if (ending.kind == REPORT_FAILED) report_line(r, "  %s", ending.words);
+    if (ending.kind == REPORT_FAILED)
+        report_line(r, "  %s", strcmp(ending.words, ENDING_FALSE) ? ending.words : TR(r, "false: the trial on this machine had another result"));
     if (ending.kind == REPORT_UNSEEN && n.workload->state == DSDN_WORK_DONE)
         report_line(r, "  %s", TR(r, "whether the program succeeded is unknown until `dsdn result` has fetched its result"));
     (void)client_describe_workload(r->json, a, workload);
@@ -128,8 +129,6 @@ int client_workloads_report(const struct dsdn *a, const struct report *r, const 
     client_describe_name(r->json, "input", *n.of[1] ? n.of[1] : NULL);
     if (client_draw_confirm(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
         report_line(r, "  %s", TR(r, "not confirmed: the nodes that agreed were not among the first of the draw"));
-    if (client_trial_compare(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
-        report_line(r, "  %s", TR(r, "false: the trial on this machine had another result"));
     return rc;
 }
 

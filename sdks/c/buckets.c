@@ -2,6 +2,7 @@
 #include "sdks/c/visit.h"
 
 #include "client/buckets/bucket_history.h"
+#include "client/buckets/outdated.h"
 #include "client/buckets/space_rent.h"
 #include "client/buckets/space_writers.h"
 #include "client/deploy/store.h"
@@ -145,6 +146,12 @@ int sdk_visit_finish(struct visit *v, struct dsdn_error *error)
     return rc;
 }
 
+static int check_outdated(struct visit *v, struct dsdn_error *error)
+{
+    const struct sdk_options *o = &v->call->options;
+    return o->version_id || o->dry_run ? DSDN_OK : client_outdated_check_bucket(v->space, v->place.bucket, v->place.id.owner, "download", getenv, error);
+}
+
 /* ---- put, sync, remove and flush ---- */
 
 static int wanted_bucket(const struct visit *v, struct folder_bucket *bucket, struct dsdn_error *error)
@@ -207,7 +214,8 @@ int sdk_sync(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error 
     int rc = sdk_visit_open(&v, call, client, false, error);
     if (!rc) rc = folder_resolve(&v.folders, o->source, FOLDER_PREFIX, &v.place, error);
     if (!rc) rc = folder_receive(&v.folders, &v.place, o->destination, error);
-    return sdk_visit_close(&v, rc ? rc : sdk_visit_finish(&v, error));
+    if (!rc) rc = sdk_visit_finish(&v, error);
+    return sdk_visit_close(&v, rc ? rc : check_outdated(&v, error));
 }
 
 int sdk_remove(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
@@ -262,7 +270,7 @@ int sdk_get(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
     if (!rc && o->path) rc = folder_get(&v.folders, &v.place, o->offset, o->length, o->path, -1, error);
     if (!rc && !o->path) rc = folder_get_bytes(&v.folders, &v.place, o->offset, o->length, &bytes, &len, error);
     sdk_give(call, "data", bytes, len, bytes);
-    return sdk_visit_close(&v, rc);
+    return sdk_visit_close(&v, rc ? rc : check_outdated(&v, error));
 }
 
 static int add_key(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)

@@ -1,7 +1,9 @@
 /* files.c: the operations on single files. */
 #include "sdks/c/private.h"
 
+#include "client/buckets/outdated.h"
 #include "client/files/lock.h"
+#include "client/files/names.h"
 #include "client/local.h"
 #include "log/source.h"
 #include "views/address.h"
@@ -104,7 +106,9 @@ int sdk_download(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_er
     }
     sdk_give(call, "data", memory.bytes, memory.len, memory.bytes);
     client_describe_file(&call->json, &info);
-    return DSDN_OK;
+    if (client_names_is_id(o->name, info.object)) return DSDN_OK;
+    rc = agent_begin(client, AGENT_READS, error);
+    return rc ? rc : agent_end(client, client_outdated_check(client, owner, error));
 }
 
 /* ---- list, remove and status ---- */

@@ -129,6 +129,7 @@ static void *serve(void *self)
     while (sdk->queue) end_interrupted(sdk->queue);
     pthread_mutex_unlock(&sdk->lock);
     sdk_local_forget_all(sdk);
+    sdk_output_forget_all(sdk);
     dsdn_close(sdk->client);
     free(sdk->gateway);
     return NULL;

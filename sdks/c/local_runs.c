@@ -6,6 +6,8 @@
  * program that waits for each of its runs needs no more memory with time. */
 #include "sdks/c/private.h"
 
+#include "views/report_workload.h"
+
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -34,7 +36,8 @@ void sdk_local_forget_all(struct dsdn_sdk *sdk)
     forget(sdk, true);
 }
 
-int sdk_local_keep(struct dsdn_sdk_call *call, struct dsdn_result *result, struct dsdn_error *error)
+int sdk_local_keep(struct dsdn_sdk_call *call, struct dsdn_result *result, uint8_t id[32],
+                   struct dsdn_error *error)
 {
     struct sdk_local_run *run = malloc(sizeof *run);
     if (!run) {
@@ -44,6 +47,7 @@ int sdk_local_keep(struct dsdn_sdk_call *call, struct dsdn_result *result, struc
     forget(call->sdk, false);
     *run = (struct sdk_local_run){.next = call->sdk->local_runs, .result = result};
     randombytes_buf(run->id, sizeof run->id);
+    memcpy(id, run->id, sizeof run->id);
     call->sdk->local_runs = run;
     sdk_local_describe(&call->json, run);
     return DSDN_OK;
@@ -61,9 +65,11 @@ struct sdk_local_run *sdk_local_find(const struct dsdn_sdk_call *call)
 
 void sdk_local_describe(struct dsdn_text *t, const struct sdk_local_run *run)
 {
+    const struct dsdn_error *failure = &run->result->failure;
     client_describe_id(t, "id", run->id);
-    dsdn_text_member_string(t, "state", run->result->exited ? "done" : "failed");
-    if (!run->result->exited) dsdn_text_member_string(t, "reason", run->result->failure.message);
+    dsdn_text_member_string(t, "state",
+                            report_ending_state(failure->code ? REPORT_FAILED : REPORT_SUCCEEDED));
+    if (failure->code) dsdn_text_member_string(t, "reason", failure->message);
     client_describe_bool(t, "local", true);
 }
 

@@ -86,6 +86,7 @@ static const struct option {
     {"program", TEXT, AT(program), RUN, RUN, 0, 0},
     {"audience", TEXT, AT(audience), RUN, 0, 0, 0},
     {"input_path", TEXT, AT(input_path), RUN, 0, 0, 0},
+    {"output", TEXT, AT(output), RUN | WAIT, 0, 0, 0},
     {"args", STRINGS, AT(args), RUN, 0, 0, 0},
     {"env", VARIABLES, AT(env), RUN, 0, 0, 0},
     {"dirs", STRINGS, AT(dirs), RUN, 0, 0, 0},

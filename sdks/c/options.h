@@ -48,7 +48,7 @@ struct sdk_options {
     const char *home, *join, *network, *key_file, *gateway;
     const char *name, *path, *owner, *type, *cipher, *erasure, *lock, *tier;
     const char *bucket, *key, *prefix, *source, *destination;
-    const char *program, *audience, *input_path, *seed, *priority, *workload, *file, *deployment;
+    const char *program, *audience, *input_path, *output, *seed, *priority, *workload, *file, *deployment;
     const char *mode, *requirements, *base, *image_publisher;
     const char *exclude_from, *version_id, *state, *at;
     struct sdk_strings readers, exclude, args, env /* NAME=VALUE */, dirs, on;

@@ -33,6 +33,7 @@ struct dsdn_sdk {
     struct dsdn_error row_lost; /* during the current call, whose result is then void */
     char *gateway; /* NULL: the default */
     struct sdk_local_run *local_runs; /* local_runs.c */
+    struct sdk_output *outputs;       /* outputs.c */
 };
 
 struct sdk_progress {
@@ -103,7 +104,7 @@ void sdk_give(struct dsdn_sdk_call *call, const char *name, const void *bytes, s
 /* ---- local_runs.c ---- */
 
 /* sdk_local_keep takes the result of the call's run, also after a failure, and describes that run. */
-int sdk_local_keep(struct dsdn_sdk_call *call, struct dsdn_result *result, struct dsdn_error *error);
+int sdk_local_keep(struct dsdn_sdk_call *call, struct dsdn_result *result, uint8_t id[32], struct dsdn_error *error);
 /* sdk_local_find returns the run that the option `workload` names in full, or NULL. */
 struct sdk_local_run *sdk_local_find(const struct dsdn_sdk_call *call);
 void sdk_local_describe(struct dsdn_text *t, const struct sdk_local_run *run);
@@ -111,6 +112,18 @@ void sdk_local_describe(struct dsdn_text *t, const struct sdk_local_run *run);
 int sdk_local_fetch(struct dsdn_sdk_call *call, struct sdk_local_run *run, const struct dsdn_result **result, uint8_t id[32],
                     struct dsdn_error *error);
 void sdk_local_forget_all(struct dsdn_sdk *sdk);
+
+/* ---- outputs.c ---- */
+
+/* sdk_output_check fails now if the option `output` could not be committed.  sdk_output_keep then notes it for the run's `wait`. */
+int sdk_output_check(struct dsdn_sdk_call *call, struct dsdn *client, bool is_public, struct dsdn_error *error);
+int sdk_output_keep(struct dsdn_sdk_call *call, const uint8_t id[32], struct dsdn_error *error);
+/* sdk_output_of returns the address to which this `wait` commits, or NULL. */
+const char *sdk_output_of(const struct dsdn_sdk_call *call, const uint8_t id[32]);
+/* sdk_output_commit does nothing without such an address, and only warns if the run has failed. */
+int sdk_output_commit(struct dsdn_sdk_call *call, struct dsdn *client, const uint8_t id[32], bool is_local, const struct dsdn_result *result,
+                      struct dsdn_error *error);
+void sdk_output_forget_all(struct dsdn_sdk *sdk);
 
 /* ---- isal.c ---- */
 

@@ -4,6 +4,7 @@
 #include "client/deploy/deploy.h"
 #include "client/deploy/priority.h"
 #include "client/deploy/program.h"
+#include "client/deploy/run_output.h"
 #include "client/work/endings.h"
 #include "client/work/privacy.h"
 #include "client/work/workloads.h"
@@ -42,10 +43,17 @@ static int apply_priority(struct dsdn *client, const char *name, struct intent_s
     return rc;
 }
 
-static int check_image_options(const struct sdk_options *o, enum program_form form, struct dsdn_error *error)
+/* A given option that a module or a Linux binary cannot use.  A private run puts these into an image, on a published base. */
+static const char *image_option_of(const struct sdk_options *o, bool is_private)
 {
-    const char *unused = o->mode ? "mode" : o->base ? "base" : o->image_publisher ? "image_publisher" : NULL;
-    if (unused && form == PROGRAM_OTHER && !program_is_project(o->program)) return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for scripts and images", unused);
+    return o->mode ? "mode" : o->base ? "base" : o->image_publisher && !is_private ? "image_publisher" : NULL;
+}
+
+static int check_image_options(const struct sdk_options *o, enum audience audience, struct dsdn_error *error)
+{
+    const enum program_form form = image_run_form(o->program);
+    const char *unused = image_option_of(o, audience == AUDIENCE_PRIVATE);
+    if (unused && form == PROGRAM_OTHER && !program_is_project(o->program)) return program_refuse_image_option(unused, true, error);
     if (o->requirements && form != PROGRAM_PYTHON) return dsdn_fail(error, DSDN_E_USAGE, "the option \"requirements\" is for Python scripts");
     if (o->mode && strcmp(o->mode, "exact") != 0 && strcmp(o->mode, "fast") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "the option \"mode\" must be exact or fast");
@@ -58,40 +66,44 @@ static int open_program(struct program *p, struct dsdn_sdk_call *call, struct ds
 {
     const struct sdk_options *o = &call->options;
     const bool is_offline = is_local && !client_input_count(options) && !o->image_publisher && (!o->base || image_source_can_build(o->base));
+    const bool is_private = !is_local && !options->is_public;
     struct program_request request = {.space = call->sdk->space,
                                       .run = *options,
                                       .images = {.publisher = o->image_publisher, .base = o->base},
                                       .requirements = o->requirements,
-                                      .image_option = o->mode ? o->mode : o->base ? "base" : NULL,
+                                      .image_option = image_option_of(o, is_private),
                                       .is_local = is_local,
-                                      .is_private = !is_local && !options->is_public,
+                                      .is_private = is_private,
                                       .force = o->allow_secrets,
                                       .is_of_library = true};
     if (o->mode) request.mode = strcmp(o->mode, "fast") == 0 ? DSDN_IMAGE_PREFERS_FAST : DSDN_IMAGE_PREFERS_EXACT;
-    sdk_stage(call, "building", 0, 0);
+    if (image_run_form(o->program) != PROGRAM_OTHER || program_is_project(o->program)) sdk_stage(call, "building", 0, 0);
     return program_open(p, &request, &client->options, is_offline ? NULL : client, error);
 }
 
-static int run_here(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, struct dsdn_error *error)
+static int run_here(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t id[32], struct dsdn_error *error)
 {
     struct dsdn_result *result = NULL;
     struct program p;
     int rc = open_program(&p, call, client, options, true, error);
     if (!rc) sdk_stage(call, "running", 40, 40);
     if (!rc) rc = program_run_here(&p, &p.options, &result, error);
-    return program_close(&p, rc) ? rc : sdk_local_keep(call, result, error);
+    return program_close(&p, rc) ? rc : sdk_local_keep(call, result, id, error);
 }
 
-static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32],
-                        struct dsdn_error *error)
+static int submit(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
     struct privacy privacy = {.on = (const char *const *)o->on.items, .on_cnt = o->on.cnt};
     struct program p;
+    char hex[65];
     int rc = open_program(&p, call, client, options, false, error);
     if (!rc) sdk_stage(call, "submitting", 0, 50);
     if (!rc) rc = program_submit(&p, &p.options, &(struct work_terms){.privacy = options->is_public ? NULL : &privacy}, workload, error);
     if (!rc) client_privacy_describe(&call->json, &privacy);
+    dsdn_hex_encode(workload, 32, hex);
+    if (rc && !dsdn_zero32(workload)) agent_warn(client, "workload %s may have been submitted, and may still run", hex);
+    if (!rc) (void)client_describe_workload(&call->json, client, workload);
     return program_close(&p, rc);
 }
 
@@ -99,10 +111,10 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
 {
     const struct sdk_options *o = &call->options;
     struct intent_spec spec = {.nodes = 0};
-    enum program_form form = image_run_form(o->program);
     enum audience audience;
     int rc = read_audience(o, &audience, error);
-    if (!rc) rc = check_image_options(o, form, error);
+    if (!rc) rc = check_image_options(o, audience, error);
+    if (!rc) rc = sdk_output_check(call, client, audience == AUDIENCE_PUBLIC, error);
     if (!rc && o->priority) rc = apply_priority(client, o->priority, &spec, error);
     if (rc) return rc;
     const struct dsdn_run_options run = {.struct_size = sizeof run,
@@ -114,6 +126,7 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .memory_mb = (uint32_t)o->memory,
                                          .nodes = o->nodes ? (uint32_t)o->nodes : spec.nodes,
                                          .max_fee = o->max_fee,
+                                         .store_wanted = o->output != NULL,
                                          .copies = (uint32_t)o->copies,
                                          .days = (uint32_t)o->days,
                                          .input_bytes = call->input.len ? call->input.bytes : NULL,
@@ -128,16 +141,9 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .start_s = o->time,
                                          .allow_secrets = o->allow_secrets,
                                          .is_public = audience == AUDIENCE_PUBLIC};
-    if (audience == AUDIENCE_LOCAL) return run_here(call, client, &run, error);
-    const bool is_image = form != PROGRAM_OTHER || program_is_project(o->program) || audience == AUDIENCE_PRIVATE;
-    uint8_t workload[32] = {0};
-    char hex[65];
-    if (!is_image) sdk_stage(call, "submitting", 0, 50);
-    rc = is_image ? submit_image(call, client, &run, workload, error) : dsdn_run_workload(client, &run, workload, error);
-    dsdn_hex_encode(workload, 32, hex);
-    if (rc && !dsdn_zero32(workload)) agent_warn(client, "workload %s may have been submitted, and may still run", hex);
-    if (!rc) (void)client_describe_workload(&call->json, client, workload);
-    return rc;
+    uint8_t id[32] = {0};
+    rc = (audience == AUDIENCE_LOCAL ? run_here : submit)(call, client, &run, id, error);
+    return rc ? rc : sdk_output_keep(call, id, error);
 }
 
 /* ---- wait ---- */
@@ -159,8 +165,11 @@ static int check_ended(struct dsdn_sdk_call *call, const struct dsdn *client, co
 }
 
 /* A result that is not confirmed is never returned as a success. */
-static int judge_result(struct dsdn_sdk_call *call, const uint8_t workload[32], const struct dsdn_result *r, struct dsdn_error *error)
+static int judge_result(struct dsdn_sdk_call *call, struct dsdn *client, const uint8_t workload[32], bool is_local, const struct dsdn_result *r,
+                        struct dsdn_error *error)
 {
+    const int rc = sdk_output_commit(call, client, workload, is_local, r, error);
+    if (rc) return rc;
     if (r->failure.code && (call->options.check || r->failure.code != DSDN_E_INCOMPLETE)) return client_fail(error, &r->failure);
     client_describe_id(&call->json, "id", workload);
     client_describe_result(&call->json, r);
@@ -170,32 +179,33 @@ static int judge_result(struct dsdn_sdk_call *call, const uint8_t workload[32], 
 static int take_result(struct dsdn_sdk_call *call, struct dsdn *client, const uint8_t workload[32], struct dsdn_error *error)
 {
     sdk_stage(call, "downloading", 90, 99);
-    int rc = dsdn_get_result(client, workload, false, &call->result, error);
+    int rc = dsdn_get_result(client, workload, sdk_output_of(call, workload) != NULL, &call->result, error);
     if (rc) return rc;
     const struct dsdn_result *r = call->result;
     sdk_give(call, "output", r->output, r->output_len, NULL);
     sdk_give(call, "log", r->log, r->log_len, NULL);
-    return judge_result(call, workload, r, error);
+    return judge_result(call, client, workload, false, r, error);
 }
 
-static int take_local_result(struct dsdn_sdk_call *call, struct sdk_local_run *run, struct dsdn_error *error)
+static int take_local_result(struct dsdn_sdk_call *call, struct dsdn *client, struct sdk_local_run *run, struct dsdn_error *error)
 {
     const struct dsdn_result *result;
     uint8_t id[32];
     const int rc = sdk_local_fetch(call, run, &result, id, error);
-    return rc ? rc : judge_result(call, id, result, error);
+    return rc ? rc : judge_result(call, client, id, true, result, error);
 }
 
 int sdk_wait(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
     struct sdk_local_run *local = sdk_local_find(call);
     uint8_t workload[32];
-    if (local) return take_local_result(call, local, error);
-    int rc = agent_begin(client, AGENT_READS, error);
-    if (rc) return rc;
+    int rc = call->options.output ? run_output_check_address(call->options.output, error) : DSDN_OK;
+    if (rc || local) return rc ? rc : take_local_result(call, client, local, error);
+    if ((rc = agent_begin(client, AGENT_READS, error))) return rc;
     rc = client_workloads_find(client, call->options.workload, workload, error);
     if (!rc) rc = check_ended(call, client, workload, error);
-    return agent_end(client, rc ? rc : take_result(call, client, workload, error));
+    rc = agent_end(client, rc);
+    return rc ? rc : take_result(call, client, workload, error);
 }
 
 int sdk_cancel(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)

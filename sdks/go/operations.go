@@ -165,14 +165,23 @@ func (c *Client) Workload(id string) *Workload { return &Workload{id, c} }
 
 // Wait returns the verified result. If the program fails, Wait returns both its result and an *Error.
 // The end of the context ends the waiting, not the workload.
-func (w *Workload) Wait(ctx context.Context) (result Result, err error) {
+func (w *Workload) Wait(ctx context.Context) (Result, error) {
+	return w.wait(ctx, fields{"workload": w.ID, "check": false})
+}
+
+// WaitInto is Wait, and commits the result to a bucket's folder, as RunOptions.Output does for the client that has started the run.
+func (w *Workload) WaitInto(ctx context.Context, output string) (Result, error) {
+	return w.wait(ctx, fields{"workload": w.ID, "check": false, "output": output})
+}
+
+func (w *Workload) wait(ctx context.Context, arguments fields) (result Result, err error) {
 	outputs := map[string]*[]byte{"output": &result.Output, "log": &result.Log}
 	var ending struct {
 		ExitCode *int `json:"exit_code"`
 		Steps    uint64
 		Failure  *Error
 	}
-	err = w.client.do(ctx, request{operation: "wait", arguments: fields{"workload": w.ID, "check": false}, outputs: outputs}, &ending)
+	err = w.client.do(ctx, request{operation: "wait", arguments: arguments, outputs: outputs}, &ending)
 	result.ExitCode, result.Steps = -1, ending.Steps
 	if ending.ExitCode != nil {
 		result.ExitCode = *ending.ExitCode

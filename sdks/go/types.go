@@ -144,7 +144,8 @@ type RunOptions struct {
 	InputPath string            `json:"input_path,omitempty"`
 	Args      []string          `json:"args,omitempty"`
 	Env       map[string]string `json:"env,omitempty"`
-	Dirs      []string          `json:"dirs,omitempty"`
+	Dirs      []string          `json:"dirs,omitempty"`   // local folders, or those of buckets
+	Output    string            `json:"output,omitempty"` // a bucket's folder, to which Wait commits /data and standard output
 	Priority  string            `json:"priority,omitempty"`
 	Seed      string            `json:"seed,omitempty"`
 	Time      int64             `json:"time,omitempty"`

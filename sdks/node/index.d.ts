@@ -62,7 +62,7 @@ export interface Client extends AsyncDisposable {
 export interface Workload {
   readonly id: string;
   /** Rejects if the program fails, unless `check` is false.  An abort ends the waiting, not the workload. */
-  wait(options?: CallOptions & {check?: boolean}): Promise<Result>;
+  wait(options?: CallOptions & {check?: boolean; output?: string}): Promise<Result>;
   status(options?: CallOptions): Promise<WorkloadStatus>;
   /** Cancels a workload that no node has taken yet. */
   cancel(options?: CallOptions): Promise<WorkloadStatus>;
@@ -131,7 +131,10 @@ export interface RunOptions extends CallOptions {
   inputPath?: string;
   args?: string[];
   env?: Record<string, string>;
+  /** Local folders, or those of buckets, such as `dsdn://photos/2026`. */
   dirs?: string[];
+  /** A bucket's folder, to which `wait` commits /data and standard output. */
+  output?: string;
   seed?: string;
   /** Publishes also what the check for secrets refuses. */
   allowSecrets?: boolean;
@@ -203,6 +206,9 @@ export interface Result {
   log: Buffer;
   exitCode: number | null;
   steps: number;
+  /** If it was committed to a bucket. */
+  outputFolder?: string;
+  outputFiles?: number;
   /** With `check: false`: why the program failed. */
   failure?: {code: string; cause: string} | null;
 }

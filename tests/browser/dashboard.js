@@ -118,7 +118,7 @@ const workloads = async (page) => {
     }, {}, start);
   };
   await only('failed', 'Failed');
-  await only('final', 'Done');
+  await only('final', 'Ended');
   await click(page, '#workloads tbody a');
   await titled(page, 'Workload ');
   assert.match(await text(page, 'view'), /Completed workload.*Submitted workload \w+ for at most [\d,.]+ NUSA/);

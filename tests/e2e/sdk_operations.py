@@ -144,7 +144,7 @@ class Operations(unittest.TestCase):
         self.assertEqual((result.exit_code, result.log, result.failure.code), (2, b"usage: count WORD\n", "INCOMPLETE"))
         self.assertGreater(result.steps, 0)
         self.assertEqual(self.fails("INCOMPLETE", "2", workload.wait).log, result.log)
-        self.assertEqual(self.net.workload(workload.id[:12]).status()["state"], "done")
+        self.assertEqual(self.net.workload(workload.id[:12]).status()["state"], "failed")
         self.fails("NOT_FOUND", "", self.net.workload("0" * 64).wait)
         Path("damaged.wasm").write_bytes(Path("count.wasm").read_bytes()[:500])
         self.assertRaises(dsdn.Error, self.net.run, "damaged.wasm", audience="public")
@@ -169,9 +169,33 @@ class Operations(unittest.TestCase):
         self.fails("INCOMPLETE", "has ended", runs[0].cancel)
         failing = self.net.run("count.wasm", audience="local")
         self.assertEqual(self.fails("INCOMPLETE", "2", failing.wait).log, b"usage: count WORD\n")
-        self.assertEqual(failing.wait(check=False).exit_code, 2)
+        self.assertEqual((failing.wait(check=False).exit_code, failing.status()["state"]), (2, "failed"))
         self.fails("NOT_FOUND", "", runs[0].wait)  # the next run has dropped it
         self.assertEqual(len(self.net.status()["workloads"]), before)
+
+    def test_output_in_a_bucket(self) -> None:
+        net, said = self.net, b'1 of 2 words are "a"\n'
+        net.put("opened", "page", b"", public=True)
+        self.fails("USAGE", "is public", net.run, "count.wasm", audience="local", output="dsdn://opened")
+        self.fails("USAGE", "not a folder of a bucket", net.run, "count.wasm", audience="public", output="folder")
+        for audience in "public", "local":
+            run = net.run("count.wasm", ["a"], audience=audience, input=b"a b", output=f"dsdn://counts/{audience}")
+            self.assertEqual((run.wait().output, net.get("counts", f"{audience}/stdout")), (said, said))
+            if audience == "public":
+                run.wait(output="dsdn://opened/again")
+                self.assertEqual(net.get("opened", "again/stdout"), said)
+        self.fails("USAGE", "is public", run.wait, output="dsdn://opened/leak")
+        with self.assertLogs("dsdn") as logged:
+            self.fails("INCOMPLETE", "2", net.run("count.wasm", audience="local", output="dsdn://counts/failed").wait)
+        self.assertIn("nothing was written", str(logged.output))
+        self.assertEqual([entry.name for entry in net.list("counts")], ["local/", "public/"])
+
+    def test_options_of_images(self) -> None:
+        Path("module").mkdir()
+        Path("module/main.c").write_text("int main(void) {}")
+        for program in "count.wasm", "module":
+            for option in {"mode": "fast"}, {"image_publisher": "0" * 64}:
+                self.fails("USAGE", f'"{next(iter(option))}" is for scripts', self.net.run, program, audience="local", **option)
 
     def test_buffer_of_wide_items(self):
         self.assertEqual(self.net.upload("words", memoryview(DATA[:64]).cast("I")).size, 64)

@@ -90,9 +90,9 @@ get 400 /receipts
 
 # ---- computing: what waits or is computed is what the table has; and from a workload to its events
 "$bin/dsdn-replay" query paid.dsdn --table workload --at seq:299 --format ndjson | jq -s -c '[([.[] | select(.state == (0, 1))] | length)]' >rows
-get 200 '/computing?at=299&find=done'
+get 200 '/computing?at=299&find=ended'
 jq -c '[.state.states[:2] | map(.count) | add]' out | cmp -s - rows || fail "not $(cat rows): $(head -c 900 out)"
-jq -e '.state.workloads | .count > 0 and all(.list[]; .state == "done")' out >/dev/null || fail "others than those that are done: $(head -c 900 out)"
+jq -e '.state.workloads | .count > 0 and all(.list[]; .state == "ended")' out >/dev/null || fail "others than those that have ended: $(head -c 900 out)"
 workload=$(jq -r '.state.workloads.list[0].workload' out)
 get 200 "/works?at=299&key=$workload"
 jq -e '[.events[].type] | index("WorkloadSubmitted") and index("WorkloadAssigned") and index("ExecutionCommitted")' out >/dev/null ||

@@ -64,6 +64,15 @@ stored results/again/tables/a.csv one
 ends 0 dsdn run report.py --fast --local -o dsdn://results/here -- local
 stored results/here/tables/a.csv local
 
+# ---- a second commit of a result leaves the same files, and a lock holds each version
+ends 0 dsdn bucket create kept --lock 1d
+for n in 1 2; do
+    ends 0 dsdn result "$workload" -o dsdn://kept/run
+    stored kept/run/tables/a.csv one
+    ends 0 dsdn bucket status kept --json
+    holds ".details.locks | .sealed.count == 3 * $n and .unsealed.count == 0"
+done
+
 # ---- what is refused before anything is paid
 mkdir site && echo page >site/index.html
 ends 0 dsdn sync site dsdn://site --public
@@ -73,6 +82,7 @@ refuses 1 "public" dsdn run report.py --fast --local -o dsdn://site -- secret
 refuses 1 "public" dsdn result "$workload" -o dsdn://site
 refuses 1 "a link can only be read" "${private[@]}" -o "dsdn://$(printf %064d 1)/$(printf %064d 2)" -- one
 refuses 1 "--output dsdn://results commits /data" "${private[@]}" --data dsdn://results -- one
+refuses 1 "reads a bucket with --dir" dsdn run report.py --fast --public --input dsdn://results/first/note -- one
 [ "$(workloads)" = "$before" ] || fail "a refused run was submitted"
 ends 0 dsdn run report.py --fast --public -o dsdn://site/open -- public
 stored site/open/tables/a.csv public
@@ -80,10 +90,14 @@ stored site/open/tables/a.csv public
 # ---- a bucket whose writer is a gateway outside this home, which has a write that it has not published
 ends 0 dsdn s3 key add lab --data s3-data --json
 user=$(text access_key_id out):$(text secret_access_key out)
-dsdn-s3 --data s3-data --listen 127.0.0.1:0 --poll 40 --commit-every 86400 >gateway.out 2>gateway.err </dev/null &
-gateway=$!
-wait_line gateway.out
-url=$(text listening gateway.out)
+start_gateway() {
+    : >gateway.out
+    dsdn-s3 --data s3-data --listen 127.0.0.1:0 --poll 40 --commit-every 86400 >gateway.out 2>gateway.err </dev/null &
+    gateway=$!
+    wait_line gateway.out
+    url=$(text listening gateway.out)
+}
+start_gateway
 s3() { ends 0 curl -sSf --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 -u "$user" -H x-amz-content-sha256:UNSIGNED-PAYLOAD -X "$1" "$url/$2" "${@:3}"; }
 s3 PUT served
 s3 PUT served/run/tables/a.csv -d older
@@ -101,4 +115,18 @@ ends 0 dsdn result "$workload" -o dsdn://served/far --home laptop
 await curl -sfo out --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 -u "$user" -H x-amz-content-sha256:UNSIGNED-PAYLOAD "$url/served/far/stdout" ||
     fail "the gateway does not serve the output"
 says "said one"
+
+# ---- a gateway that is killed keeps what it has confirmed, and later serves what was committed meanwhile
+s3 PUT served/confirmed -d confirmed
+kill -KILL "$gateway" && wait "$gateway" 2>/dev/null
+ends 0 dsdn result "$workload" -o dsdn://served/meanwhile
+refuses 6 "but lacks the last writes" dsdn get dsdn://served/meanwhile/stdout -o - --home laptop
+says "said one"
+refuses 6 "but lacks the last writes" dsdn bucket verify served
+start_gateway
+await curl -sfo out --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 -u "$user" -H x-amz-content-sha256:UNSIGNED-PAYLOAD "$url/served/meanwhile/stdout" ||
+    fail "the gateway does not serve the output after its restart"
+ends 0 dsdn bucket flush served
+stored served/confirmed confirmed
+stored served/meanwhile/tables/a.csv one
 exit $failed

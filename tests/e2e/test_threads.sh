@@ -82,9 +82,9 @@ ends 0 dsdn delete one --timeout "$patience"
 # ---- mirror and dashboards have followed
 mirrored() { [ "$(sql "SELECT count(*) FROM dsdn.event WHERE type = 'ExecutionCommitted'" 2>/dev/null)" = 1 ]; }
 await mirrored || fail "the mirror lacks the result: $(tail -3 mirror.err)"
-await shows "$coordinator/dashboard/computing" '"state":"done"' || fail "the dashboard lacks the result: $(head -c 600 response)"
+await shows "$coordinator/dashboard/computing" '"state":"ended"' || fail "the dashboard lacks the result: $(head -c 600 response)"
 start dashboard dsdn-replay serve network/coordinator/log --require authorised --listen 127.0.0.1:0
-await shows "$(text listening dashboard.out)/dashboard/computing" '"state":"done"' || fail "dsdn-replay serve: $(head -c 600 response)"
+await shows "$(text listening dashboard.out)/dashboard/computing" '"state":"ended"' || fail "dsdn-replay serve: $(head -c 600 response)"
 ends 0 dsdn-coordinator --coordinator-url "$(text listening mock.out)" node register --id a --zone z --addr 127.0.0.1:1 --capacity-gb 1
 for name in mirror dashboard mock; do stop $name; done
 finish

@@ -1,5 +1,5 @@
 /* link: dsdn_sdk_objects --wrap=dsdn_put_file --wrap=dsdn_get_file --wrap=dsdn_delete_file
- --wrap=dsdn_get_status --wrap=dsdn_submit_events --wrap=dsdn_run_workload --wrap=dsdn_get_result
+ --wrap=dsdn_get_status --wrap=dsdn_submit_events --wrap=client_run_on_terms --wrap=dsdn_get_result
  --wrap=dsdn_free_result --wrap=deploy_find --wrap=deploy_project --wrap=deploy_list --wrap=deploy_describe
  --wrap=dsdn_open --wrap=dev_default_home --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep
  --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up
@@ -11,6 +11,7 @@
 #include "tests/support/client_rig.h"
 
 #include "client/deploy/deploy.h"
+#include "client/work/job.h"
 #include "client/work/privacy.h"
 #include "client/dev/dev.h"
 #include "roles/work/queries.h"
@@ -26,6 +27,7 @@ static struct {
     struct dsdn_get_options get;
     struct dsdn_run_options run;
     struct deploy_options deploy;
+    char folder; /* the first letter of the run's first one */
     char on[16]; /* the last one */
     uint8_t key[32]; /* the last reader, or the owner */
     char bytes[8];
@@ -78,11 +80,13 @@ INSTEAD(int, dsdn_submit_events,
     return mock.rc;
 }
 
-INSTEAD(int, dsdn_run_workload,
-        (struct dsdn * a, const struct dsdn_run_options *o, uint8_t workload[32], ERROR))
+INSTEAD(int, client_run_on_terms,
+        (struct dsdn * a, const struct dsdn_run_options *o, const struct work_terms *terms, uint8_t workload[32], ERROR))
 {
     (void)a, (void)why;
+    assert_true(o->is_public && !terms->privacy);
     mock.run = *o;
+    if (o->folder_cnt) mock.folder = **o->folders;
     memcpy(workload, mock.workload, 32);
     return mock.rc;
 }
@@ -299,6 +303,7 @@ static void run_options_are_passed_on(void **unused)
 {
     const struct dsdn_run_options *o = &mock.run;
     (void)unused;
+    assert_true(mkdir("d", 0700) == 0 && mkdir("e", 0700) == 0);
     returns(
         "'id':",
         call_with(
@@ -309,7 +314,7 @@ static void run_options_are_passed_on(void **unused)
     assert_true(o->nodes == 2 && o->steps == 3 && o->seconds == 4 && o->processes == 5 && o->memory_mb == 6 &&
                 o->max_fee == 7 && o->copies == 8 && o->days == 9 && o->start_s == 10);
     assert_true(*o->program == 'p' && *o->seed == 's' && **o->arguments == 'a' && **o->environment == 'E' &&
-                **o->folders == 'd');
+                mock.folder == 'd');
     assert_true(o->argument_cnt == 3 && o->environment_cnt == 1 && o->folder_cnt == 2 && o->input_bytes &&
                 o->input_len == 2);
     for (int i = 0; i < 4; i++) {
@@ -320,8 +325,6 @@ static void run_options_are_passed_on(void **unused)
     }
 }
 
-__typeof__(dsdn_run_workload) __real_dsdn_run_workload;
-
 static void a_run_with_a_secret_is_refused_unless_it_is_allowed(void **unused)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
@@ -331,10 +334,11 @@ static void a_run_with_a_secret_is_refused_unless_it_is_allowed(void **unused)
         .struct_size = sizeof run, .program = "p", .input_bytes = key, .input_len = strlen(key), .is_public = true};
     uint8_t workload[32];
     (void)unused;
-    assert_int_equal(__real_dsdn_run_workload(&unopened, &run, workload, &why), DSDN_E_USAGE);
+    assert_int_equal(dsdn_run_workload(&unopened, &run, workload, &why), DSDN_E_USAGE);
     assert_true(strstr(why.message, "the input: it seems to hold keys") && strstr(why.message, "allow_secrets"));
-    returns("", call_with("run", "{'audience':'public','program':'p'}", key));
-    assert_false(mock.run.allow_secrets);
+    mock.run.program = NULL;
+    reports(USAGE, "allow_secrets", call_with("run", "{'audience':'public','program':'p'}", key));
+    assert_null(mock.run.program);
     returns("", call_with("run", "{'audience':'public','program':'p','allow_secrets':true}", key));
     assert_true(mock.run.allow_secrets);
 }

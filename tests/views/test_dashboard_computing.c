@@ -188,22 +188,22 @@ static void every_step_is_shown(void **unused)
     int node = assign();
     shows("assigned -, - -");
     commit(node);
-    shows("done open, - -");
+    shows("ended open, - -");
     challenge(1, game);
-    shows("done open, node -");
+    shows("ended open, node -");
     struct dsdn_ev_bisection_move list = {.game = game, .roots = {ends[0], 2, sizeof ends}};
     gives(OK, chain_event(&chain, node, dsdn_EVENT_bisection_move, &list));
-    shows("done open, challenger -");
+    shows("ended open, challenger -");
     chain_at(&chain, chain.time_ms + TURN_MS);
-    shows("done open, - upheld");
+    shows("ended open, - upheld");
     chain_at(&chain, chain.time_ms + WINDOW_MS);
-    shows("done final, - upheld");
+    shows("ended final, - upheld");
 
     submit(4);
     commit(assign());
-    shows("done open, - upheld");
+    shows("ended open, - upheld");
     challenge(2, game);
-    shows("done open, node -");
+    shows("ended open, node -");
     chain_at(&chain, chain.time_ms + TURN_MS);
     shows("failed refuted, - refuted");
 

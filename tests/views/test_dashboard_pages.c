@@ -471,7 +471,7 @@ static void workloads_are_listed_by_their_latest_change(void **unused)
     (void)unused;
     put_workloads();
     json_has(ASK(computing, NEWEST), "{'workloads':{'count':4,'list':[{'workload':'#d','state':'failed','how':'refuted'},"
-             "{'workload':'#c','state':'done','how':'open','until_ms':1800000065000,'wanted':2,'cost':'40','nodes':[{'id':'#K'},{'id':'#L'}]},"
+             "{'workload':'#c','state':'ended','how':'open','until_ms':1800000065000,'wanted':2,'cost':'40','nodes':[{'id':'#K'},{'id':'#L'}]},"
              "{'workload':'#b','state':'assigned','submitted_ms':1800000000000,'since_ms':1800000001000,'until_ms':1800000020000,'tries':1},"
              "{'workload':'#a','submitter':'#P','state':'queued','how':null,'until_ms':1800000030000,'wanted':1,'steps_max':9,'nodes':[]}]},"
              "'states':[{'count':1},{'count':1},{'count':1,'cost':'40'},{'count':0},{},{'count':1},{},{},{}],"
@@ -488,7 +488,7 @@ static void workloads_are_listed_by_their_latest_change(void **unused)
     ERASE(workload, 'c');
     ERASE(receipt, 'r');
     batch(4);
-    json_has(ASK(computing, NEWEST), "{'workloads':{'list':[{'workload':'#a','how':'expired','until_ms':null},{},{'state':'done','cost':'0'},{}]}}");
+    json_has(ASK(computing, NEWEST), "{'workloads':{'list':[{'workload':'#a','how':'expired','until_ms':null},{},{'state':'ended','cost':'0'},{}]}}");
 }
 
 static void disputes_that_go_on_come_first_by_deadline(void **unused)

@@ -42,7 +42,7 @@ const took = (w, steps) => (w.kind === 'WebAssembly' ? count(steps) : `${count(M
 /** @param {Workload} w @param {Computing} c */
 const stateOf = (w, c) => {
   const ago = span(Math.max(0, c.time_ms - w.since_ms)) + ' ago', again = w.tries && w.state !== 'failed' ? make('small', {class: 'no'}, `${some(w.tries, 'failed attempt')}`) : null;
-  return make('span', {class: w.state === 'failed' ? 'no' : ''}, w.games ? 'Done, disputed' : capital(words[name(w)]),
+  return make('span', {class: w.state === 'failed' ? 'no' : ''}, w.games ? 'Ended, disputed' : capital(words[name(w)]),
     make('small', {}, make('span', {title: time(w.since_ms)}, ago), ...(w.until_ms ? [w.how === 'open' ? ', final ' : ', due ', until(w.until_ms, c)] : [])), again);
 };
 

@@ -6,6 +6,7 @@
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
+#include "views/report_workload.h"
 
 #include <stdlib.h>
 
@@ -48,10 +49,16 @@ struct scene {
 /* Somebody may look for either word. */
 static const char *const states[WORK_STATES][2] = {
     [WORK_QUEUED] = {"queued", NULL},       [WORK_ASSIGNED] = {"assigned", NULL},
-    [WORK_OPEN] = {"done", "open"},         [WORK_FINAL] = {"done", "final"},
+    [WORK_OPEN] = {NULL, "open"},           [WORK_FINAL] = {NULL, "final"},
     [WORK_MISSED] = {"failed", "missed"},   [WORK_REFUTED] = {"failed", "refuted"},
     [WORK_EXPIRED] = {"failed", "expired"}, [WORK_CANCELLED] = {"cancelled", NULL},
     [WORK_DIFFERED] = {"failed", "differed"}};
+
+/* The log does not say how a program ended. */
+static const char *name_of(enum work_state state)
+{
+    return states[state][0] ? states[state][0] : report_ending_state(REPORT_UNSEEN);
+}
 
 static void member_text(struct dsdn_text *t, const char *key, const char *text)
 {
@@ -93,7 +100,7 @@ static void take_costs(struct scene *c)
 static bool wanted_state(enum work_state state, const char *find)
 {
     if (state == WORK_ASSIGNED && strcasecmp(find, "running") == 0) return true; /* as the page calls it */
-    return strcasecmp(states[state][0], find) == 0 ||
+    return strcasecmp(name_of(state), find) == 0 ||
            (states[state][1] && strcasecmp(states[state][1], find) == 0);
 }
 
@@ -156,7 +163,7 @@ static void put_job(struct dsdn_text *t, const struct scene *c, const struct job
     dsdn_text_member_hex(t, "workload", w->key, 32);
     member_account(t, "submitter", c->state, w->submitter);
     dsdn_text_member_string(t, "kind", kinds[w->kind]);
-    dsdn_text_member_string(t, "state", states[stage->state][0]);
+    dsdn_text_member_string(t, "state", name_of(stage->state));
     member_text(t, "how", states[stage->state][1]);
     dsdn_text_member_u64(t, "submitted_ms", time_of_batch(c->history, w->made));
     dsdn_text_member_u64(t, "since_ms", time_of_batch(c->history, stage->since));
@@ -197,7 +204,7 @@ static void put_jobs(struct dsdn_text *t, const struct scene *c)
     dsdn_text_open(t, '[');
     for (int i = 0; i < WORK_STATES; i++) {
         dsdn_text_open(t, '{');
-        dsdn_text_member_string(t, "state", states[i][0]);
+        dsdn_text_member_string(t, "state", name_of((enum work_state)i));
         member_text(t, "how", states[i][1]);
         dsdn_text_member_u64(t, "count", c->totals[i].cnt);
         dsdn_text_member_decimal(t, "fee", c->totals[i].fee);

@@ -131,12 +131,12 @@ operations! {
     Restore { prefix: &str, delete: bool, dry_run: bool }
     Sync { public: bool, allow_secrets: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], exclude_from: &str, no_ignore: bool, force: bool }
     Run {
-        audience: Audience, on: &[&str],
+        audience: Audience, on: &[&str], output: &str,
         input_path: impl AsRef<Path> + Serialize, args: &[&str], env: &BTreeMap<&str, &str>, dirs: &[&Path], nodes: u32, steps: u64, seconds: u32,
         processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64, priority: &str,
         mode: &str, requirements: impl AsRef<Path> + Serialize, base: &str, image_publisher: &str, allow_secrets: bool
     }
-    Wait { check: bool }
+    Wait { check: bool, output: &str }
     Deploy { name: &str, public: bool, days: u32, force: bool, on: &[&str] }
 }
 

@@ -1,5 +1,6 @@
-/* A program of the SDK's first version, with that header beside it.  Neither may change.  It is also a difficult host: it calls from
- * a thread with a small stack, gets a signal every 5 ms, and leaves SIGPIPE fatal.
+/* A program of the SDK's first version, with that header beside it.  Neither may change, except by an upgrade step of CHANGELOG.md:
+ * so far, the audience of its run.  It is also a difficult host: it calls from a thread with a small stack, gets a signal every 5 ms,
+ * and leaves SIGPIPE fatal.
  * usage: released_sdk COUNT.wasm FOLDER, where the folder has an index.html and DSDN_HOME is funded */
 #include "dsdn_sdk.h"
 
@@ -42,7 +43,7 @@ static void store(dsdn_sdk *net, const char *folder)
 static void compute(dsdn_sdk *net, const char *program)
 {
     char options[1024];
-    snprintf(options, sizeof options, "{\"program\":\"%s\",\"args\":[\"a\"]}", program);
+    snprintf(options, sizeof options, "{\"program\":\"%s\",\"audience\":\"public\",\"args\":[\"a\"]}", program);
     dsdn_sdk_call *call = dsdn_sdk_run(net, options, "a b a", 5);
     const char *id = strstr(dsdn_sdk_json(call), "\"id\":\"");
     snprintf(options, sizeof options, "{\"workload\":\"%.64s\"}", id ? id + 6 : "");
