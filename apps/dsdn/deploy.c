@@ -184,9 +184,11 @@ static int choose_run(struct run_choice *c, const struct options *o, const struc
     c->running.node_option = cli_first_typed("--fee --nodes --auction --contract --no-wait");
     run.program = NULL;
     if (!rc) rc = check_run_options(o, &run.max_fee, error);
-    if (!rc) rc = check_bucket_output(o, NULL, error);
     struct options settled = *o;
     settled.is_private = !o->local && (o->is_private || o->on.cnt);
+    /* Otherwise the deployment decides.  A private one then runs here, for free, and the commit refuses a public bucket. */
+    settled.is_public = !o->local && !settled.is_private;
+    if (!rc) rc = check_bucket_output(&settled, NULL, error);
     return rc ? rc : request_for_run(&settled, &run, &c->running.request, error);
 }
 
@@ -205,7 +207,8 @@ static int print_run(struct session *s, const struct deploy_run *run, bool with_
     dsdn_text_member_string(answer_details(), "ran", intent_runs_name(dsdn_zero32(run->workload) ? INTENT_RUNS_HERE : INTENT_RUNS_ON_NODES));
     if (!dsdn_zero32(run->workload)) answer_subject("workload", run->workload);
     if (with_log) (void)print_bytes((struct dsdn_view){run->result->log, run->result->log_len}, stderr, NULL);
-    return write_outputs(s->options, run->result, error);
+    const int rc = write_bucket_output(s->options, s->client, run->workload, run->result, error);
+    return rc ? rc : write_outputs(s->options, run->result, error);
 }
 
 struct command_output {

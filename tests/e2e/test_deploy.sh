@@ -244,6 +244,13 @@ programs() {
     detail_is '.steps_max | tonumber > 4294967296'
     ends 0 dsdn logs model
     says "started with 0 arguments"
+    ends 0 dsdn upload job/input dsdn://answers/ --public
+    ends 0 dsdn exec model -o dsdn://answers/model
+    ends 0 dsdn get dsdn://answers/model/stdout -o -
+    says numbers
+    refuses 1 "is public" dsdn exec model --local -o dsdn://answers/here
+    ends 0 dsdn deploy job --name hidden
+    refuses 1 "is public" dsdn exec hidden -o dsdn://answers/hidden
     ends 5 dsdn exec model -- 5
     says numbers
     says "ran on a node" err
