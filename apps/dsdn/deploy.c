@@ -8,6 +8,7 @@
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/result.h"
 #include "apps/dsdn/result_bucket.h"
+#include "apps/dsdn/run_each.h"
 #include "client/deploy/service/service.h"
 #include "client/key_backup.h"
 #include "sinks/exec/wasi/envelope.h"
@@ -20,7 +21,7 @@
 /* Those of `dsdn run` that a site or a service cannot use. */
 #define RUN_OPTIONS                                                                                                                       \
     "--dir --env --seed --time --steps --seconds --processes --memory --nodes --store --store-after --data --reserve --output --fast --exact " \
-    "--base --image-publisher --requirements --fee --auction --contract --local --no-wait"
+    "--base --image-publisher --requirements --fee --auction --contract --local --no-wait --max-cost"
 
 /* Options that only this file reads. */
 static struct {
@@ -181,14 +182,15 @@ static int choose_run(struct run_choice *c, const struct options *o, const struc
     int rc = o->local ? dev_choose_home(&c->online, error) : DSDN_OK;
     (void)snprintf(c->option, sizeof c->option, "%s%s", typed ? "--" : "a second argument", typed ? typed : "");
     c->running.option = typed || run.argument_cnt ? c->option : NULL;
-    c->running.node_option = cli_first_typed("--fee --nodes --auction --contract --no-wait");
+    c->running.node_option = cli_first_typed("--fee --nodes --auction --contract --no-wait --max-cost --each");
     run.program = NULL;
+    if (!rc) rc = check_each_options(o, error);
     if (!rc) rc = check_run_options(o, &run.max_fee, error);
     struct options settled = *o;
     settled.is_private = !o->local && (o->is_private || o->on.cnt);
     /* Otherwise the deployment decides.  A private one then runs here, for free, and the commit refuses a public bucket. */
     settled.is_public = !o->local && !settled.is_private;
-    if (!rc) rc = check_bucket_output(&settled, NULL, error);
+    if (!rc && !o->each.address) rc = check_bucket_output(&settled, NULL, error);
     return rc ? rc : request_for_run(&settled, &run, &c->running.request, error);
 }
 
@@ -233,7 +235,7 @@ static int exec_in_service(struct session *s, const struct deploy_options *optio
     struct services_command command = {arguments->items + 1, arguments->cnt - 1, STDIN_FILENO, NULL, on_output, &out};
     int status = 0, rc;
     if (!command.argument_cnt || s->options->on.cnt) return dsdn_fail(error, DSDN_E_USAGE, "a service takes a command and no --on, as in `dsdn exec %.80s -- bash`", options->name);
-    if ((rc = refuse_unused(RUN_OPTIONS " --private --refresh", "a program that runs once", error))) return rc;
+    if ((rc = refuse_unused(RUN_OPTIONS " --private --refresh --each", "a program that runs once", error))) return rc;
     if (out.is_interactive) command.terminal = terminal ? terminal : "xterm";
     if (path && strcmp(path, "-") != 0 && (command.input = open(path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %.200s", path);
     if (!(rc = services_exec(s->client, options, &command, &status, error))) {
@@ -260,9 +262,16 @@ static int end_as_program(struct session *s, const struct deploy_run *run, struc
 {
     const struct dsdn_result *r = run->result;
     int rc = print_run(s, run, !s->options->quiet, error);
-    if (!rc && (!r->exited || r->failure.code == DSDN_E_PROOF)) rc = client_fail(error, &r->failure);
+    if (!rc && !r->exited) rc = client_fail(error, &r->failure);
     if (!rc) answer_exit_with(r->exit_code > UINT8_MAX ? UINT8_MAX : (int)r->exit_code);
     return rc;
+}
+
+static int exec_each(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct deployed_program x;
+    const int rc = deployed_program_open(&x, s->client, options, error);
+    return deployed_program_close(&x, rc ? rc : run_jobs_of(s, &x.program, error));
 }
 
 static int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -275,6 +284,7 @@ static int command_exec(void *options, const struct cli_arguments *arguments, st
     if (rc) return rc;
     rc = session_open(&s, &choice.online, error);
     const struct deploy_options deploy = options_for_choice(&s, &choice, arguments->items[0]);
+    if (!rc && s.options->each.address) return session_close(&s, exec_each(&s, &deploy, error));
     if (!rc) rc = deploy_exec(s.client, &deploy, &run, error);
     if (run.is_service) return session_close(&s, exec_in_service(&s, &deploy, arguments, error));
     if (!rc && arguments->cnt > 1 && is_shell(arguments->items[1]))
@@ -284,7 +294,7 @@ static int command_exec(void *options, const struct cli_arguments *arguments, st
     client_describe_id(answer_details(), "workload", run.workload);
     dsdn_hex_encode(run.workload, 32, hex);
     if (!rc && !run.result) puts(hex);
-    if (!rc && run.result) rc = end_as_program(&s, &run, error);
+    if (run.result) rc = end_as_program(&s, &run, error);
     deploy_run_free(&run);
     return session_close(&s, rc);
 }
@@ -433,7 +443,7 @@ static const struct cli_option open_options[] = {
     {.name = NULL}};
 
 static const struct cli_option exec_options[] = {
-    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "publish the input and the arguments although they seem to hold secrets"},
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "publish input and arguments that seem to hold secrets, or submit a module that crashes in its trial"},
     {.name = NULL}};
 
 static const struct cli_scope deploy_scopes[] = {
@@ -444,10 +454,12 @@ static const struct cli_scope deploy_scopes[] = {
 static const struct cli_scope exec_scopes[] = {
     {.options = "--on", .not_with = "--local"},
     {.options = "--output --store-after --data", .not_with = "--no-wait"},
+    {.options = "--group", .only_with = "--each"},
+    {.options = "--no-wait --data --store --store-after --auction", .not_with = "--each"},
     {.options = NULL}};
 
 #define OPTIONS_OF_RUN \
-    program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option, reserve_option, result_output_option
+    max_cost_option, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option, reserve_option, result_output_option
 
 const struct cli_command deploy_command = {
     .name = "deploy",
@@ -481,11 +493,12 @@ const struct cli_command exec_command = {
     .least = 1,
     .most = CLI_ARGUMENTS_MAX,
     .usage = "exec SERVICE -- COMMAND [ARGUMENT...]\n"
-             "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]",
+             "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]\n"
+             "exec DEPLOYMENT --each dsdn://BUCKET/FOLDER [--group N] -o dsdn://BUCKET/FOLDER",
     .doc = "Runs a command in a service, or a deployed program again with these arguments, and exits with its exit code.  A public batch or ai\n"
            "program runs on nodes, which makes the arguments and the input public.  Any other runs on this machine, unless you pass --private\n"
            "or --on.  A program takes the options of `dsdn run`; without --input it gets the deployed input.",
-    .options = {exec_options, node_options, OPTIONS_OF_RUN, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {exec_options, node_options, each_options, OPTIONS_OF_RUN, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = exec_scopes,
     .own = &own,
     .run = command_exec,

@@ -47,6 +47,7 @@ int request_for_run(const struct options *o, const struct dsdn_run_options *run,
                                  : DSDN_IMAGE_PREFERS_NONE,
         .requirements = o->image.requirements,
         .image_option = cli_first_typed(o->is_private ? "--base --fast --exact" : "--base --fast --exact --image-publisher"),
+        .spare_layers = o->each.address != NULL, /* for a job's inputs */
         .space = o->space,
         .is_local = o->local,
         .is_private = o->is_private,

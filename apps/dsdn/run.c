@@ -138,13 +138,19 @@ static int submit(const struct session *s, const struct dsdn_run_options *run, u
 {
     struct privacy privacy = privacy_of(s->options, &s->options->on);
     struct work_terms terms = terms_for_run(s->options);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_result *crash = NULL;
     struct program p;
+    terms.crash = s->options->force ? NULL : &crash;
     terms.image_option = cli_first_typed(IMAGE_OPTIONS);
     terms.privacy = s->options->is_private ? &privacy : NULL;
     int rc = open_program(&p, s->options, run, &s->client->options, s->client, error);
     if (!rc) rc = program_submit(&p, &p.options, &terms, workload, error);
     if (!rc && terms.contract && s->client->connected) services_warn_of_contract(s->client, terms.contract);
     if (!dsdn_zero32(workload)) privacy_describe(&privacy);
+    if (crash && !s->options->quiet) (void)print_bytes((struct dsdn_view){crash->log, crash->log_len}, stderr, NULL);
+    if (crash && write_outputs(s->options, crash, &why)) rc = client_fail(error, &why);
+    dsdn_free_result(crash);
     return program_close(&p, rc);
 }
 
@@ -267,7 +273,8 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
 
 static const struct cli_option run_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "publish what looks secret; let the output replace the program, or the input of a failed run"},
+     .doc = "send what looks secret or broken; let the output replace the program, or the input of a failed run\n"
+            "A module that crashes in its trial looks broken, and so does a script that names a file beside it."},
     {"model", 0, CLI_TEXT, "ID", CLI_OWN(own, model),
      .doc = "run this published model instead of a PROGRAM, and pay its royalty"},
     {"repeat", 0, CLI_TEXT, "WORKLOAD", CLI_OWN(own, repeat),
@@ -304,7 +311,7 @@ const struct cli_command run_command = {
            "a container image, a WebAssembly module, a static Linux binary, or a tar archive with /main.  It gets --input as standard input,\n"
            "and nothing of this machine that you do not name.  Every run needs --public, --private or --local, which say who may read it; on a\n"
            "terminal you are asked otherwise.  The workload ID is printed to standard error.",
-    .options = {audience_options, run_options, each_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
+    .options = {audience_options, run_options, each_options, max_cost_option, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
                 reserve_option, copies_option, result_output_option, space_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = run_scopes,
     .own = &own,

@@ -19,6 +19,9 @@ const struct cli_option each_options[] = {
      .doc = "script, project or image: run one job for each file of this folder, which it finds in /in\n"
             "It needs a bucket as --output. Repeating the command runs only the jobs that are not finished."},
     {"group", 0, CLI_SMALL, "N", AT(each.group), 1, EACH_GROUP_MAX, .doc = "give each job up to N files (1)"},
+    {.name = NULL}};
+
+const struct cli_option max_cost_option[] = {
     {"max-cost", 0, CLI_TEXT, "TOKENS", AT(each.max_cost),
      .doc = "the most that the run, or all jobs of --each, may cost with their files and reads"},
     {.name = NULL}};
@@ -106,14 +109,15 @@ static void describe(const struct each_totals *t, const char *address)
     dsdn_text_member_decimal(details, "spent_at_most", t->spent);
 }
 
-static int run_jobs(struct session *s, struct program *program, struct dsdn_error *error)
+int run_jobs_of(struct session *s, struct program *program, struct dsdn_error *error)
 {
     const struct options *o = s->options;
     struct run_output output = bucket_output_of(o, s->client);
     struct watcher watcher = {.session = s};
+    output.is_public = program->options.is_public;
     struct privacy privacy = privacy_of(o, &o->on);
     const struct work_terms terms = {.contract = o->market.contract,
-                                     .privacy = o->is_private ? &privacy : NULL};
+                                     .privacy = program->options.is_public ? NULL : &privacy};
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct each_totals t;
     const struct each_request request = {.program = program,
@@ -140,11 +144,7 @@ static int run_jobs(struct session *s, struct program *program, struct dsdn_erro
 
 int run_each(struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
 {
-    struct program_request request;
     struct program program;
-    int rc = request_for_run(s->options, run, &request, error);
-    if (rc) return rc;
-    request.spare_layers = 1; /* for a job's inputs */
-    rc = program_open(&program, &request, &s->client->options, s->client, error);
-    return program_close(&program, rc ? rc : run_jobs(s, &program, error));
+    const int rc = open_program(&program, s->options, run, &s->client->options, s->client, error);
+    return program_close(&program, rc ? rc : run_jobs_of(s, &program, error));
 }

@@ -2,6 +2,7 @@
 
 #include "client/work/job.h"
 #include "roles/work/queries.h"
+#include "statemachine/partial.h"
 
 /* What a workload of WebAssembly asks of a node. */
 static const struct dsdn_row_workload ASKS = {.kind = DSDN_WORK_WASM, .cpu = 1, .memory_mb = 256};
@@ -9,7 +10,7 @@ static const struct dsdn_row_workload ASKS = {.kind = DSDN_WORK_WASM, .cpu = 1, 
 /* True also if no node computes at all, which the submission then reports. */
 static bool has_free_processor(const struct dsdn_state *state)
 {
-    const struct dsdn_table *table = &state->tables[dsdn_TABLE_worker];
+    const struct dsdn_table *table = dsdn_table_whole(state, dsdn_TABLE_worker);
     bool any = false;
     for (uint32_t row = 0; row < table->row_end; row++) {
         const struct dsdn_row_worker *w = dsdn_worker_at(state, row);

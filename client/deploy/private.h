@@ -49,6 +49,7 @@ struct first_run {
     struct program program;
     struct program_request request;
     bool was_measured; /* in this call */
+    bool has_large_data;
 };
 /* deploy_prepare_run comes before the upload.  It fails if the run cannot take place, or has failed in its trial. */
 int deploy_prepare_run(struct first_run *first, struct dsdn *client, const struct deploy_options *options, struct project *p,

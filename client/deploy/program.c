@@ -67,7 +67,7 @@ static bool is_fast(const struct program *p)
 static int fit_layers(struct program *p, const struct program_request *r, struct dsdn_error *error)
 {
     const size_t most = is_fast(p) ? LOCAL_LAYERS_MAX : EXACT_LAYERS;
-    size_t spare = r->spare_layers;
+    size_t spare = r->spare_layers + p->run.input_cnt;
     for (size_t i = 0; i < r->run.folder_cnt; i++) spare += folder_is_address(r->run.folders[i]);
     return spare < most ? local_image_fit(&p->source.builder, &p->image, most - spare, error) : DSDN_OK;
 }
@@ -129,9 +129,8 @@ static int take_intent(struct program *p, const struct program_request *r, const
 
     spec = (struct intent_spec){.nodes = (uint8_t)nodes_of(p, r)};
     const int rc = spec.nodes > 1 ? deploy_schedule(p->source.client, &spec, error) : DSDN_OK;
-    const bool has_trial = !is_image && !r->is_private && p->intent.type == INTENT_BATCH;
-    o->nodes =
-        has_trial && spec.nodes == 1 ? 0 : spec.nodes; /* one node is enough only if the trial finishes */
+    const bool has_trial = !is_image && !r->is_private;
+    o->nodes = has_trial && spec.nodes == 1 ? 0 : spec.nodes; /* one is enough only if the trial finishes */
     return rc;
 }
 
@@ -261,11 +260,11 @@ static int take_named(struct program *p, const struct program_request *r, struct
     if (form == PROGRAM_OTHER) return check_secrets(p, r, &p->options, NULL, error);
     if (r->requirements && form != PROGRAM_PYTHON)
         return client_job_refuse_unused("--requirements", "Python", error);
-    const int rc = image_run_build(&p->run, r->run.program, r->requirements, &p->image, error);
+    int rc = form == PROGRAM_REFERENCE ? DSDN_OK : program_check_neighbours(p, r, error);
+    if (!rc) rc = image_run_build(&p->run, r->run.program, r->requirements, &p->image, error);
     if (rc) return rc;
     if (r->images.base && form == PROGRAM_REFERENCE && !p->image.base_layer_cnt)
         return client_job_refuse_unused("--base", "scripts, and images that extend that base", error);
-    if (form != PROGRAM_REFERENCE && !r->run.folder_cnt) program_warn_of_neighbours(p, r->run.program);
     return check_secrets(p, r, &p->options, &p->image, error);
 }
 
@@ -279,16 +278,45 @@ int program_open(struct program *p, const struct program_request *r, const struc
 
 /* ---- a deployment ---- */
 
-static int build_stored(struct program *p, const struct program_stored *stored, struct dsdn_error *error)
+/* That of Python shows only afterwards whether it has local packages. */
+static bool may_build_without_data(struct project *project)
+{
+    if (settings_text(&project->settings, SETTING_MODEL) || settings_text(&project->settings, SETTING_IMAGE))
+        return false;
+    if (!recipe_is(&project->recipe, "node")) return recipe_is(&project->recipe, "python");
+    return !recipe_grep(project, sources_find(&project->sources, "package.json"),
+                        "\"(workspaces\"|file:|link:|\\./)", NULL);
+}
+
+static int build_stored(struct program *p, const struct program_stored *stored, bool lacks_data,
+                        struct dsdn_error *error)
 {
     struct project project;
     int rc = project_open_as(&project, p->source.client, stored->sources, stored->intent.type, error);
     if (!rc && !project.is_image)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "the deployed files lack the program or " INTENT_FILE "; check " EXCLUSIONS_FILE);
+    if (!rc && lacks_data && !may_build_without_data(&project)) rc = DSDN_E_NOT_FOUND;
     if (!rc) rc = build_image(p, &project, error);
+    if (!rc && lacks_data && p->image.local_packages.cnt) rc = DSDN_E_NOT_FOUND;
     project_close(&project);
     return rc;
+}
+
+/* Nodes fetch a model from the deployment's bucket, so that it is not stored once more as a layer. */
+static int take_sources(struct program *p, const struct program_stored *stored, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!stored->open_data) return build_stored(p, stored, false, error);
+    int rc = build_stored(p, stored, true, &why);
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (!rc) {
+        p->run.input_cnt = 1;
+        return stored->open_data(stored->self, &p->run.inputs, error);
+    }
+    local_image_free(&p->image);
+    rc = stored->copy_data(stored->self, error);
+    return rc ? rc : build_stored(p, stored, false, error);
 }
 
 int program_open_stored(struct program *p, const struct program_request *r, struct dsdn *client,
@@ -299,7 +327,7 @@ int program_open_stored(struct program *p, const struct program_request *r, stru
     p->intent = stored->intent;
     p->max_cost = stored->max_cost;
     if (!rc) rc = check_given(p, r, error);
-    if (!rc && stored->sources) rc = build_stored(p, stored, error);
+    if (!rc && stored->sources) rc = take_sources(p, stored, error);
     if (!rc && stored->input_folder) rc = add_folders(p, r, &stored->input_folder, 1, error);
     o->program_bytes = stored->module.bytes;
     o->program_len = stored->module.len;
@@ -312,30 +340,6 @@ int program_open_stored(struct program *p, const struct program_request *r, stru
 }
 
 /* ---- running ---- */
-
-static void hash_words(struct dsdn_sha256 *all, const struct word_list *words)
-{
-    const uint64_t cnt = words->cnt;
-    dsdn_sha256_update(all, &cnt, sizeof cnt);
-    for (size_t i = 0; i < words->cnt; i++)
-        dsdn_sha256_update(all, words->items[i], strlen(words->items[i]) + 1);
-}
-
-void program_hash(const struct program *p, uint8_t hash[32])
-{
-    const struct local_image *image = &p->image;
-    const uint8_t head[] = {(uint8_t)image->layer_cnt, is_fast(p)};
-    struct dsdn_sha256 all;
-    dsdn_sha256_init(&all);
-    dsdn_sha256_update(&all, head, sizeof head);
-    for (size_t i = 0; i < image->layer_cnt; i++) dsdn_sha256_update(&all, image->layers[i].hash, 32);
-    hash_words(&all, &image->command);
-    hash_words(&all, &image->default_arguments);
-    hash_words(&all, &image->environment);
-    dsdn_sha256_update(&all, image->folder, strlen(image->folder) + 1);
-    if (p->options.program_len) dsdn_sha256_update(&all, p->options.program_bytes, p->options.program_len);
-    dsdn_sha256_final(&all, hash);
-}
 
 int program_run_here(const struct program *p, const struct dsdn_run_options *options,
                      struct dsdn_result **result, struct dsdn_error *error)

@@ -70,16 +70,19 @@ struct program_stored {
     const char *sources; /* a folder; NULL: the program is `module` */
     struct dsdn_view module, input;
     const char *input_folder; /* NULL: none */
+
+    /* Unless these are NULL, `sources` lacks the large data (client/images/project.h).  One of them is called
+     * then: to copy that too if the build needs it, or else to get it as an input, which outlives the
+     * program. */
+    int (*copy_data)(void *self, struct dsdn_error *error);
+    int (*open_data)(void *self, const struct input_choice **data, struct dsdn_error *error);
+    void *self;
 };
 int program_open_stored(struct program *p, const struct program_request *request, struct dsdn *client,
                         const struct program_stored *stored, struct dsdn_error *error);
 
 /* Returns rc. */
 int program_close(struct program *p, int rc);
-
-/* Identifies the code and the layers of a script, an image or a project, wherever they are stored.  It does
- * not cover the options. */
-void program_hash(const struct program *p, uint8_t hash[32]);
 
 /* Below, `options` are p->options, or a changed copy of them. */
 
@@ -101,7 +104,9 @@ int program_add_input(struct program *p, const struct project *project, struct d
 /* The same for the value of a --dir.  `key_file` is the `private_file` of dsdn_wasi_folder_mount. */
 int program_add_folders(struct program *p, const char *const *options, size_t cnt, const char *key_file,
                         struct dsdn_error *error);
-/* Warns if a script names a file beside it, which it does not get. */
-void program_warn_of_neighbours(const struct program *p, const char *script);
+/* A script that names a file beside it does not get that.  It is refused if it would go to nodes, unless that
+ * is forced; otherwise this only warns. */
+int program_check_neighbours(const struct program *p, const struct program_request *request,
+                             struct dsdn_error *error);
 
 #endif

@@ -133,49 +133,84 @@ int program_add_folders(struct program *p, const char *const *options, size_t cn
 
 /* ---- the files beside a script ---- */
 
+/* As in open("NAME", "w").  `rest` follows the quotation mark. */
+static bool is_opened_to_write(const uint8_t *rest, const uint8_t *end)
+{
+    while (rest < end && (*rest == ',' || *rest == ' ')) rest++;
+    if (end - rest < 3 || (*rest != '"' && *rest != '\'') || (rest[1] != 'w' && rest[1] != 'a')) return false;
+    return rest[2] == *rest || rest[2] == 'b';
+}
+
 /* As in "NAME", "./NAME" or "NAME/weights". */
-static bool has_as_path(struct dsdn_view text, const char *name)
+static bool reads_path(struct dsdn_view text, const char *name)
 {
     const uint8_t *end = text.bytes + text.len;
     const size_t len = strlen(name);
     for (const uint8_t *at = text.bytes; (at = memmem(at, (size_t)(end - at), name, len)); at++) {
         const uint8_t *start = at - text.bytes >= 2 && memcmp(at - 2, "./", 2) == 0 ? at - 2 : at;
         if (start == text.bytes || at + len == end || (start[-1] != '"' && start[-1] != '\'')) continue;
-        if (at[len] == start[-1] || at[len] == '/') return true;
+        if (at[len] == '/' || (at[len] == start[-1] && !is_opened_to_write(at + len + 1, end))) return true;
     }
     return false;
 }
 
-/* Modules are found by their imports, and the folder of --data is given as /data. */
-static bool may_be_missed(const struct program *p, const char *name)
+static bool is_named(const char *path, const char *name)
 {
-    return *name != '.' && image_run_form(name) == PROGRAM_OTHER && !strstr(name, "package") &&
-           !p->options.data;
+    const char *slash = path ? strrchr(path, '/') : NULL;
+    return path && strcmp(slash ? slash + 1 : path, name) == 0;
 }
 
-void program_warn_of_neighbours(const struct program *p, const char *script)
+/* Modules are found by their imports. */
+static bool may_be_missed(const struct program_request *r, const char *name)
+{
+    return *name != '.' && image_run_form(name) == PROGRAM_OTHER && !strstr(name, "package") &&
+           !is_named(r->run.input, name);
+}
+
+/* The script may then find a file of that name under another path. */
+static bool gets_local_files(const struct dsdn_run_options *o)
+{
+    for (size_t i = 0; i < o->folder_cnt; i++)
+        if (!folder_is_address(o->folders[i]) || strstr(o->folders[i], "::" LOCAL_APP_FOLDER)) return true;
+    return o->data != NULL;
+}
+
+/* `name` stays "" if there is none. */
+static void find_neighbour(const struct program_request *r, const char *folder, char name[NAME_MAX + 1])
 {
     enum { SCRIPT_MAX = 1 << 20 };
-    const struct mounting l = {.callbacks = p->source.builder.options,
-                               .words = p->source.builder.options->translate};
-    const char *slash = strrchr(script, '/');
-    char folder[PATH_MAX] = ".";
     uint8_t *text;
     size_t len;
-    if (slash)
-        (void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - script) + (slash == script), script);
-    if (dsdn_io_read_file(&dsdn_io_system, script, SCRIPT_MAX, &text, &len, NULL)) return;
+    if (dsdn_io_read_file(&dsdn_io_system, r->run.program, SCRIPT_MAX, &text, &len, NULL)) return;
     DIR *beside = len ? opendir(folder) : NULL;
-    for (const struct dirent *entry; beside && (entry = readdir(beside));) {
-        if (!may_be_missed(p, entry->d_name) || !has_as_path((struct dsdn_view){text, len}, entry->d_name))
-            continue;
-        client_notice(
-            l.callbacks, DSDN_NOTICE_WARNING,
-            TR(&l,
-               "warning: the script names %s, but gets none of the files beside it; add `--dir %s::/app`, or run the folder as a project"),
-            entry->d_name, folder);
-        break;
-    }
+    for (const struct dirent *entry; beside && !*name && (entry = readdir(beside));)
+        if (may_be_missed(r, entry->d_name) && reads_path((struct dsdn_view){text, len}, entry->d_name))
+            (void)snprintf(name, NAME_MAX + 1, "%s", entry->d_name);
     if (beside) closedir(beside);
     free(text);
+}
+
+int program_check_neighbours(const struct program *p, const struct program_request *r,
+                             struct dsdn_error *error)
+{
+    const struct mounting l = {.callbacks = p->source.builder.options,
+                               .words = p->source.builder.options->translate};
+    const char *script = r->run.program, *slash = strrchr(script, '/');
+    char folder[PATH_MAX] = ".", name[NAME_MAX + 1] = "";
+    if (slash)
+        (void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - script) + (slash == script), script);
+    if (!gets_local_files(&r->run)) find_neighbour(r, folder, name);
+    if (!*name) return DSDN_OK;
+    if (!r->is_local && !r->force)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "the script names %.80s, but gets none of the files beside it; `dsdn run %.100s` runs its folder with "
+            "them, and so does --dir %.100s::/app.  Nothing was sent%s",
+            name, folder, folder, r->is_of_library ? "" : "; --force runs it without");
+    client_notice(
+        l.callbacks, DSDN_NOTICE_WARNING,
+        TR(&l,
+           "warning: the script names %s, but gets none of the files beside it; add `--dir %s::/app`, or run the folder as a project"),
+        name, folder);
+    return DSDN_OK;
 }

@@ -3,6 +3,7 @@
 
 #include "client/deploy/size.h"
 #include "client/deploy/tool.h"
+#include "client/images/project.h"
 #include "client/work/privacy.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
@@ -51,13 +52,14 @@ static void apply_size(struct program *p, struct deploy_size size, bool is_local
     p->least_seconds = size.seconds;
 }
 
-static int submit(const struct program *p, const struct deploy_options *o, uint8_t workload[32], struct dsdn_error *error)
+static int submit(const struct program *p, const struct deploy_options *o, struct deploy_run *run, struct dsdn_error *error)
 {
     struct work_terms terms = running_of(o)->terms;
     char hex[65];
     terms.privacy = o->privacy;
-    int rc = program_submit(p, &p->options, &terms, workload, error);
-    dsdn_hex_encode(workload, 32, hex);
+    terms.crash = o->force ? NULL : &run->result;
+    int rc = program_submit(p, &p->options, &terms, run->workload, error);
+    dsdn_hex_encode(run->workload, 32, hex);
     if (!rc && !running_of(o)->no_wait) agent_info(p->source.client, TR(p->source.client, "workload %s"), hex);
     return rc;
 }
@@ -93,6 +95,13 @@ static void say_where(const struct program *p, const struct deployment *d, const
         agent_info(a, TR(a, "The program ran on %u nodes of the network."), count_nodes(p, run->workload));
 }
 
+/* An exit code that is in doubt must not pass for the program's. */
+static void conclude(const struct program *p, const struct deployment *d, struct deploy_run *run)
+{
+    say_where(p, d, run);
+    if (run->result->failure.code == DSDN_E_PROOF) run->result->exited = false;
+}
+
 void deploy_run_free(struct deploy_run *run)
 {
     if (run->result) dsdn_free_result(run->result);
@@ -115,8 +124,8 @@ static int copy_file(struct store *s, const char *key, const char *name, struct 
     return rc;
 }
 
-/* `folder` stays "" if no key has the prefix. */
-static int copy_folder(struct store *s, const char *prefix, char folder[AGENT_PATH_LEN], struct dsdn_error *error)
+/* `folder` stays "" if no key has the prefix.  Unless `data_cnt` is NULL, large data is only counted. */
+static int copy_folder(struct store *s, const char *prefix, char folder[AGENT_PATH_LEN], size_t *data_cnt, struct dsdn_error *error)
 {
     struct bucket_cursor *cursor = bucket_cursor_new(s->bucket);
     struct folder_tree tree = {.path = folder, .fd = -1};
@@ -126,13 +135,56 @@ static int copy_folder(struct store *s, const char *prefix, char folder[AGENT_PA
     while (!(rc = store_next(s, cursor, &entry, error)) && entry && !strncmp((const char *)entry->key.bytes, prefix, strlen(prefix))) {
         const char *key = (const char *)entry->key.bytes;
         if (!*folder) rc = scratch_make(folder, error);
-        if (rc || (rc = copy_file(s, key, key + strlen(prefix), &tree, error))) break;
+        if (data_cnt && local_project_is_large_data(key + strlen(prefix), entry->size))
+            ++*data_cnt;
+        else if (!rc)
+            rc = copy_file(s, key, key + strlen(prefix), &tree, error);
+        if (rc) break;
         free(entry);
     }
     free(entry);
     folder_tree_close(&tree);
     bucket_cursor_free(cursor);
     return rc;
+}
+
+static int check_current(const struct deployment *ours, const struct deployment *found, struct dsdn_error *error)
+{
+    return found->time_ms == ours->time_ms ? DSDN_OK : dsdn_fail(error, DSDN_E_EXISTS, "%s has been replaced by another deployment meanwhile", ours->name);
+}
+
+static int copy_data(void *self, struct dsdn_error *error)
+{
+    struct deployed_program *x = self;
+    struct deployment found;
+    struct store s;
+    int rc = store_find(&s, x->program.source.client, &x->options, false, &found, error);
+    if (!rc) rc = check_current(&x->deployment, &found, error);
+    return store_close(&s, rc ? rc : copy_folder(&s, DEPLOY_SOURCES "/", x->sources, NULL, error));
+}
+
+static int open_data(void *self, const struct input_choice **data, struct dsdn_error *error)
+{
+    struct deployed_program *x = self;
+    struct dsdn *client = x->program.source.client;
+    char address[INPUT_ADDRESS_CAP];
+    const struct input_request request = {
+        .address = address, .space = x->options.space, .audience = x->request.is_private ? INPUT_PRIVATE : INPUT_PUBLIC, .days = x->request.run.days};
+    struct bucket_input *input;
+    struct deployment found;
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s/" DEPLOY_SOURCES "/", x->deployment.name);
+    int rc = client_input_open(client, &request, &input, error);
+    if (rc) return rc;
+    size_t *files = calloc(input->file_cnt, sizeof *files);
+    x->data = (struct input_choice){.input = input, .files = files, .target = LOCAL_APP_FOLDER};
+    *data = &x->data;
+    if (!files) return folder_no_memory(error);
+    for (size_t i = 0; i < input->file_cnt; i++)
+        if (local_project_is_large_data(input->files[i].path, input->files[i].size)) files[x->data.cnt++] = i;
+    rc = deploy_find(client, &x->options, &found, error);
+    if (!rc) rc = check_current(&x->deployment, &found, error);
+    if (rc || x->data.cnt == x->data_cnt) return rc;
+    return dsdn_fail(error, DSDN_E_EXISTS, "the files of %s have changed meanwhile; run the command again", x->deployment.name);
 }
 
 static int fetch(struct deployed_program *x, struct dsdn *client, const struct deploy_options *o, struct program_stored *stored, struct dsdn_error *error)
@@ -144,25 +196,28 @@ static int fetch(struct deployed_program *x, struct dsdn *client, const struct d
     if (!rc && d->intent.type == INTENT_SERVICE) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is a service", d->name);
     if (!rc && d->spec.site) rc = deploy_check_nodes(o, d->spec, error);
     if (!rc) rc = make_request(o, d, &x->request, error);
-    if (!rc && d->is_image) rc = copy_folder(&s, DEPLOY_SOURCES "/", x->sources, error);
+    if (!rc && d->is_image) rc = copy_folder(&s, DEPLOY_SOURCES "/", x->sources, x->request.is_local ? NULL : &x->data_cnt, error);
     if (!rc && !d->is_image) rc = store_read(&s, s.bucket, d->spec.site ? HANDLER_KEY : DEPLOY_PROGRAM, DSDN_WASI_PROGRAM_MAX, &x->module, &stored->module.len, error);
     if (!rc && !x->request.run.input && (rc = store_read(&s, s.bucket, DEPLOY_INPUT, DSDN_WASM_INPUT_MAX, &x->input, &stored->input.len, error)) == DSDN_E_NOT_FOUND)
         rc = DSDN_OK;
-    if (!rc) rc = copy_folder(&s, DEPLOY_INPUT "/", x->input_folder, error);
+    if (!rc) rc = copy_folder(&s, DEPLOY_INPUT "/", x->input_folder, NULL, error);
     *stored = (struct program_stored){.name = d->name,
                                       .intent = d->intent,
                                       .max_cost = d->max_cost,
                                       .sources = d->is_image ? x->sources : NULL,
                                       .module = {x->module, stored->module.len},
                                       .input = {x->input, stored->input.len},
-                                      .input_folder = *x->input_folder ? x->input_folder : NULL};
+                                      .input_folder = *x->input_folder ? x->input_folder : NULL,
+                                      .copy_data = x->data_cnt ? copy_data : NULL,
+                                      .open_data = x->data_cnt ? open_data : NULL,
+                                      .self = x};
     return store_close(&s, rc);
 }
 
 int deployed_program_open(struct deployed_program *x, struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
 {
     struct program_stored stored = {.name = NULL};
-    *x = (struct deployed_program){.module = NULL};
+    *x = (struct deployed_program){.options = *options};
     int rc = fetch(x, client, options, &stored, error);
     if (!rc) rc = program_open_stored(&x->program, &x->request, client, &stored, error);
     if (!rc && x->deployment.is_image) apply_size(&x->program, x->deployment.size, x->request.is_local, false);
@@ -172,6 +227,8 @@ int deployed_program_open(struct deployed_program *x, struct dsdn *client, const
 int deployed_program_close(struct deployed_program *x, int rc)
 {
     (void)program_close(&x->program, rc);
+    client_input_close((struct bucket_input *)x->data.input);
+    free((void *)x->data.files);
     scratch_remove(x->sources);
     scratch_remove(x->input_folder);
     free(x->module);
@@ -186,9 +243,9 @@ int deploy_exec(struct dsdn *client, const struct deploy_options *options, struc
     *run = (struct deploy_run){.result = NULL};
     int rc = deployed_program_open(&x, client, options, error);
     run->is_service = x.deployment.intent.type == INTENT_SERVICE;
-    if (!rc) rc = x.request.is_local ? program_run_here(p, &p->options, &run->result, error) : submit(p, options, run->workload, error);
+    if (!rc) rc = x.request.is_local ? program_run_here(p, &p->options, &run->result, error) : submit(p, options, run, error);
     if (!rc && !x.request.is_local && !running_of(options)->no_wait) rc = await(p, run, error);
-    if (run->result) say_where(p, &x.deployment, run);
+    if (!rc && run->result) conclude(p, &x.deployment, run);
     return deployed_program_close(&x, rc);
 }
 
@@ -257,11 +314,15 @@ int deploy_prepare_run(struct first_run *first, struct dsdn *client, const struc
     int rc = make_request(options, d, &first->request, error);
     first->request.run.days = 0; /* those of a deployment are for its bucket */
     if (!rc) rc = program_open_built(p, &first->request, client, project, d->name, error);
+    for (size_t i = 0; d->is_image && i < project->file_cnt; i++) {
+        const struct source *file = project->files[i].source;
+        first->has_large_data |= file && !project_is_input(file->name) && local_project_is_large_data(file->name, file->size);
+    }
     if (!rc && d->is_image) rc = inherit_size(client, options, d, error);
     if (rc || first->request.is_local) return rc;
     if (d->is_image)
         rc = try_image(first, d, &run->result, error);
-    else if (p->options.is_public && !d->spec.heavy)
+    else if (p->options.is_public)
         rc = try_module(p, &run->result, error);
     if (rc || !run->result) return rc;
     if (options->force) {
@@ -273,11 +334,6 @@ int deploy_prepare_run(struct first_run *first, struct dsdn *client, const struc
 }
 
 /* ---- a new deployment: after its upload ---- */
-
-static int check_current(const struct deployment *ours, const struct deployment *found, struct dsdn_error *error)
-{
-    return found->time_ms == ours->time_ms ? DSDN_OK : dsdn_fail(error, DSDN_E_EXISTS, "%s has been replaced by another deployment meanwhile", ours->name);
-}
 
 static int store_result(struct dsdn *client, const struct deploy_options *o, struct deployment *d, const struct deploy_run *run, struct dsdn_error *error)
 {
@@ -299,6 +355,26 @@ static int store_result(struct dsdn *client, const struct deploy_options *o, str
     return store_close(&s, rc ? rc : store_flush(&s, error));
 }
 
+/* As deploy_exec does, so that the large data is not stored again.  A pipe has been read already. */
+static int submit_stored(const struct first_run *first, const struct deploy_options *o, const struct deployment *d, struct deploy_run *run,
+                         struct dsdn_error *error)
+{
+    const struct dsdn_run_options *built = &first->program.options;
+    struct deploy_running running = *running_of(o);
+    struct deploy_options options = *o;
+    struct deployed_program x;
+    options.running = &running;
+    options.refresh = running.request.images.refresh = false;
+    running.request.run = *built;
+    running.request.run.program = NULL;
+    running.request.run.folders = first->request.run.folders;
+    running.request.run.folder_cnt = first->request.run.folder_cnt;
+    int rc = deployed_program_open(&x, first->program.source.client, &options, error);
+    if (!rc) rc = check_current(d, &x.deployment, error);
+    x.program.least_seconds = first->program.least_seconds;
+    return deployed_program_close(&x, rc ? rc : submit(&x.program, o, run, error));
+}
+
 /* On this machine, the run that measures an image is the deployment's own. */
 static int run_new(struct first_run *first, const struct deploy_options *o, struct deployment *d, struct deploy_run *run, struct dsdn_error *error)
 {
@@ -306,7 +382,7 @@ static int run_new(struct first_run *first, const struct deploy_options *o, stru
     if (first->request.is_local && d->is_image && !d->size.seconds) return deploy_measure(&p->run, &p->options, &d->size, &run->result, error);
     if (d->is_image) apply_size(p, d->size, first->request.is_local, first->was_measured);
     if (first->request.is_local) return program_run_here(p, &p->options, &run->result, error);
-    int rc = submit(p, o, run->workload, error);
+    int rc = first->has_large_data ? submit_stored(first, o, d, run, error) : submit(p, o, run, error);
     if (rc) return rc;
     if (p->options.is_public) d->spec.nodes = count_nodes(p, run->workload);
     deploy_stage(p->source.client, o, DEPLOY_WAITING);
@@ -321,7 +397,7 @@ int deploy_first_run(struct first_run *first, const struct deploy_options *optio
     if (!run->result) {
         const int rc = run_new(first, options, d, run, error);
         if (rc) return rc;
-        say_where(&first->program, d, run);
+        conclude(&first->program, d, run);
     }
     if (has_inherited_size && deploy_reached_limit(run->result))
         agent_warn(client, "%s", TR(client, "warning: the limits were measured for an earlier version; deploy again to measure this one"));

@@ -3,6 +3,7 @@
 #ifndef DSDN_CLIENT_DEPLOY_RUN_H
 #define DSDN_CLIENT_DEPLOY_RUN_H
 
+#include "client/catalog/input.h"
 #include "client/deploy/deploy.h"
 #include "client/deploy/program.h"
 
@@ -24,6 +25,11 @@ struct deployed_program {
     /* Copies of its files; NULL or "": none. */
     uint8_t *module, *input;
     char sources[AGENT_PATH_LEN], input_folder[AGENT_PATH_LEN];
+
+    /* The large data among its sources, if that stays in the bucket. */
+    struct deploy_options options;
+    size_t data_cnt;
+    struct input_choice data;
 };
 
 /* Close it after a failure too.  Closing returns rc. */

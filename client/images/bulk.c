@@ -50,13 +50,18 @@ void bulk_tree_free(struct bulk_tree *tree)
 
 /* ---- dividing ---- */
 
-static bool is_data(const struct bulk_file *file)
+bool bulk_is_code(const char *name)
 {
     static const char *const code[] = {"*.py", "*.js", "*.[cm]js", "*.ts",  "*.sh",      "*.[rR]", "*.jl",
                                        "*.rb", "*.pl", "*.lua",    "*.php", "dsdn.yaml", NULL};
     for (const char *const *pattern = code; *pattern; pattern++)
-        if (fnmatch(*pattern, file->name, 0) == 0) return false;
-    return file->source != NULL;
+        if (fnmatch(*pattern, name, 0) == 0) return true;
+    return false;
+}
+
+static bool is_data(const struct bulk_file *file)
+{
+    return file->source && !bulk_is_code(file->name);
 }
 
 static uint64_t weight_of(const struct bulk_file *file)

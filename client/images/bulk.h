@@ -37,6 +37,8 @@ struct bulk_tree {
 int bulk_tree_add(struct bulk_tree *tree, const char *name, const char *source, struct dsdn_error *error);
 void bulk_tree_free(struct bulk_tree *tree);
 
+bool bulk_is_code(const char *name);
+
 /* Sorts the files by name and chooses the bulk.  The functions below follow it. */
 void bulk_tree_divide(struct bulk_tree *tree);
 bool bulk_tree_has_bulk(const struct bulk_tree *tree, const char *name);

@@ -86,6 +86,14 @@ static int choose_files(const struct local_project *project, struct local_projec
     return failed ? dsdn_fail_errno(error, ENOMEM, "listing the project") : DSDN_OK;
 }
 
+bool local_project_is_large_data(const char *name, uint64_t size)
+{
+    enum { LARGE_BYTES = 1 << 20 };
+    static const char *const packages[] = {"*.whl", "*.tar.gz", "*.tgz", "*.zip", NULL};
+    return size >= LARGE_BYTES && !bulk_is_code(name) && !matches(left_out, name) &&
+           !matches(package_lists, name) && !matches(packages, name);
+}
+
 /* ---- copying ---- */
 
 /* Removes USER:PASSWORD@ from every URL, and returns the new length.  Zero bytes are skipped, so it works for

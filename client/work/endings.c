@@ -5,8 +5,6 @@
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 
-#include <stdlib.h>
-
 #define FOLDER "endings"
 
 enum {
@@ -117,16 +115,15 @@ int client_endings_learn(struct dsdn *a, const uint8_t *workload, struct dsdn_er
 {
     if (workload) return look_at(a, workload, is_unseen(a, workload, UINT64_MAX), error);
     const struct dsdn_state *s = follower_state(&a->follower);
-    uint8_t *unseen = calloc((size_t)s->tables[dsdn_TABLE_workload].live_cnt + 1, 32);
+    struct dsdn_buffer unseen = {.bytes = NULL};
     struct dsdn_walk walk;
-    size_t cnt = 0;
-    if (!unseen) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of workloads");
+    int rc = DSDN_OK;
     dsdn_work_of_submitter(&walk, s, a->key.public_key);
-    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+    for (uint32_t row; !rc && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
         const uint8_t *key = dsdn_workload_at(s, row)->workload;
-        if (is_unseen(a, key, SMALL_BYTES)) memcpy(unseen + 32 * cnt++, key, 32);
+        if (is_unseen(a, key, SMALL_BYTES)) rc = dsdn_buffer_add(&unseen, key, 32, error);
     }
-    const int rc = look_at(a, unseen, cnt, error);
-    free(unseen);
+    if (!rc) rc = look_at(a, unseen.bytes, unseen.len / 32, error);
+    dsdn_buffer_free(&unseen);
     return rc;
 }

@@ -376,7 +376,7 @@ static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_put_options put = {.path = NULL};
-    struct layer_bill sum = {.files = 0};
+    struct layer_bill sum = bill->uploads;
     int rc = bill_layers(j, a, &sum, error);
     if (rc) return rc;
     for (int i = 0; i < JOB_PARTS; i++) {
@@ -391,6 +391,7 @@ static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill
         client_layer_bill_add(&sum, &q, extent);
     }
     if (!put.copies) return DSDN_OK; /* there are no files */
+    bill->uploads = sum;
     struct quote all = sum.all;
     uint64_t files = sum.files, objects = sum.objects;
     if (!put.days && client_job_has_layers(j)) put.days = WORK_LAYER_DAYS;
@@ -410,17 +411,25 @@ static int bill_files(const struct job *j, const struct dsdn *a, struct job_bill
 
 int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)
 {
+    *bill = (struct job_bill){.files = 0};
+    return client_job_bill_more(j, a, bill, error);
+}
+
+int client_job_bill_more(const struct job *j, struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)
+{
+    const uint64_t besides_uploads = bill->files - bill->funding.total;
     const struct dsdn_state *s = follower_state(&a->follower);
     uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
     const struct layer_reads reads = client_job_layer_reads(j);
     struct work_visit visit;
     *bill = (struct job_bill){.least = least,
                               .most = most > least ? most : least,
-                              .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
+                              .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a)),
+                              .uploads = bill->uploads};
     int rc = client_work_enter(a, j->options.days, &visit, error);
     if (!rc) rc = bill_files(j, a, bill, error);
     bill->files = bill->funding.total + dsdn_row_price(s, 1) +
                   gas_fees(a, 1); /* with the workload's own row and event */
-    bill->files += client_layer_reads_price(a, &reads);
+    bill->files += besides_uploads + client_layer_reads_price(a, &reads);
     return client_work_leave(a, &visit, rc);
 }

@@ -60,6 +60,7 @@ struct job {
     struct dsdn_row_workload
         asks;     /* kind, steps_max, cpu, memory_mb and replicas, as the log will have them */
     bool used_up; /* it was tried, and did not end within its steps */
+    bool trapped; /* it was tried, and crashed */
     struct job_trial trial;
 };
 
@@ -101,9 +102,9 @@ struct layer_reads client_job_layer_reads(const struct job *j);
 /* client_job_transfer_ms: how long a node may need for the layers that it cannot have yet; 0 if reads are not throttled. */
 uint64_t client_job_transfer_ms(const struct job *j, const struct dsdn *a);
 /* client_job_find_layers puts those that are stored already into the manifest.  client_job_store_layers, during a visit to the
- * workload account, stores the others too. */
+ * workload account, stores the others too, for jobs that have the same options. */
 int client_job_find_layers(struct job *j, struct dsdn *a, struct dsdn_error *error);
-int client_job_store_layers(struct job *j, struct dsdn *a, struct dsdn_error *error);
+int client_job_store_layers(struct job *const *jobs, uint32_t cnt, struct dsdn *a, struct dsdn_error *error);
 
 /* ---- any job ---- */
 
@@ -141,11 +142,8 @@ struct job_measures {
  * with a margin.  INCOMPLETE: it does not exit with status 0. */
 int client_job_measure(struct job *j, struct job_measures *took, struct dsdn_error *error);
 
-/* client_job_run runs a loaded job on this machine, until it ends or the client's `cancelled` returns true. */
+/* client_job_run runs a loaded job on this machine, until it ends or the client's `cancelled` returns true.  A finished trial is that run. */
 int client_job_run(struct job *j, struct dsdn_result **result, struct dsdn_error *error);
-
-/* client_run_workload is dsdn_run_workload.  Without the trial, the workload asks for all the steps of its options. */
-int client_run_workload(struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error);
 
 /* client_run_on_terms is dsdn_run_workload by auction, in a contract, or with a model's program instead of that of the options. */
 int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *options, const struct work_terms *terms, uint8_t workload[32],
@@ -166,8 +164,11 @@ struct job_bill {
     uint64_t days;        /* of that rent */
     uint64_t spendable;   /* what we have */
     struct work_funding funding;
+    struct layer_bill uploads;
 };
 int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, struct dsdn_error *error);
+/* client_job_bill_more adds a job's files to the bill of others that have the same options.  That starts zeroed. */
+int client_job_bill_more(const struct job *j, struct dsdn *a, struct job_bill *bill, struct dsdn_error *error);
 
 /* client_job_confirm states the price, or fails with INCOMPLETE if the balance does not cover it. */
 int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error);

@@ -2,6 +2,7 @@
 #include "client/work/job.h"
 
 #include "client/work/layer_reads.h"
+#include "client/work/series.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/qemu/machine.h"
 #include "sinks/transfer/credit.h"
@@ -123,7 +124,7 @@ struct layer_reads client_job_layer_reads(const struct job *j)
     uint32_t first = j->image && !j->image->files[0] ? 1 : 0; /* nodes fetch bases in advance */
     if (!j->image || j->image->manifest.layer_cnt <= first) return (struct layer_reads){.layer_cnt = 0};
     return (struct layer_reads){j->image->manifest.layers + first, j->image->manifest.layer_cnt - first, j->asks.replicas,
-                                j->image->inputs.reads, j->image->inputs.read_cnt};
+                                j->image->inputs.reads, j->image->inputs.read_cnt, 0};
 }
 
 uint64_t client_job_transfer_ms(const struct job *j, const struct dsdn *a)
@@ -146,19 +147,38 @@ int client_job_find_layers(struct job *j, struct dsdn *a, struct dsdn_error *err
     return client_work_leave(a, &visit, rc ? rc : client_job_write_manifest(j, error));
 }
 
-int client_job_store_layers(struct job *j, struct dsdn *a, struct dsdn_error *error)
+static int note_layers(struct job *j, const struct dsdn *a, struct dsdn_error *error)
 {
-    if (!client_job_has_layers(j)) return DSDN_OK;
-    const struct layer_terms terms = client_job_layer_terms(j, a);
-    for (uint32_t i = 0; i < DSDN_IMAGE_LAYERS_MAX; i++) {
-        struct dsdn_layer *layer = &j->image->manifest.layers[i];
-        if (!j->image->files[i]) continue;
-        int rc = client_layer_store(a, layer, j->image->files[i], &terms, error);
-        if (!rc && j->image->inputs.listings[i])
-            rc = client_work_note_listing(a, layer->object, client_work_input_stay_ms(terms.is_private, 0), error);
-        else if (!rc)
-            rc = client_work_note_use(a, layer->object, agent_now(a), error);
-        if (rc) return rc;
+    const uint64_t stay_ms = client_work_input_stay_ms(j->image->is_private, 0);
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < DSDN_IMAGE_LAYERS_MAX; i++) {
+        const uint8_t *object = j->image->manifest.layers[i].object;
+        if (j->image->inputs.listings[i])
+            rc = client_work_note_listing(a, object, stay_ms, error);
+        else if (j->image->files[i])
+            rc = client_work_note_use(a, object, agent_now(a), error);
     }
-    return client_job_write_manifest(j, error);
+    return rc ? rc : client_job_write_manifest(j, error);
+}
+
+int client_job_store_layers(struct job *const *jobs, uint32_t cnt, struct dsdn *a, struct dsdn_error *error)
+{
+    struct layer_source listings[WORK_GROUP_MAX * DSDN_IMAGE_LAYERS_MAX];
+    uint32_t listing_cnt = 0;
+    int rc = DSDN_OK;
+    if (!client_job_has_layers(*jobs)) return DSDN_OK;
+    const struct layer_terms terms = client_job_layer_terms(*jobs, a);
+    for (uint32_t k = 0; k < cnt; k++) {
+        struct job_image *image = jobs[k]->image;
+        for (uint32_t i = 0; !rc && i < DSDN_IMAGE_LAYERS_MAX; i++) {
+            const struct layer_source source = {&image->manifest.layers[i], image->files[i]};
+            if (image->inputs.listings[i])
+                listings[listing_cnt++] = source;
+            else if (source.path)
+                rc = client_layer_store(a, source.layer, source.path, &terms, error);
+        }
+    }
+    if (!rc) rc = client_layers_store_together(a, listings, listing_cnt, &terms, error);
+    for (uint32_t k = 0; !rc && k < cnt; k++) rc = note_layers(jobs[k], a, error);
+    return rc;
 }

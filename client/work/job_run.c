@@ -10,7 +10,11 @@ static int run_module(struct job *j, struct work_result *r, struct dsdn_error *e
 {
     struct dsdn_wasm_image end;
     struct dsdn_view store;
-    int rc = client_job_advance(j, UINT64_MAX, UINT64_MAX, &end, error);
+    int rc = DSDN_OK;
+    if (j->trial.finished)
+        dsdn_wasm_look(j->workload.run, &end);
+    else
+        rc = client_job_advance(j, UINT64_MAX, UINT64_MAX, &end, error);
     if (!rc) rc = dsdn_workload_run(&j->workload, &r->answer, &store, error);
     if (rc) return rc;
     r->steps = end.step;

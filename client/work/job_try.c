@@ -55,6 +55,7 @@ int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error
     if (rc) return rc;
     if (now.status != DSDN_WASM_RUNNING && now.step < j->asks.steps_max) j->asks.steps_max = now.step;
     j->used_up = now.status == DSDN_WASM_USED_UP;
+    j->trapped = now.status == DSDN_WASM_TRAPPED;
     const char *function = client_job_trapped_in(j, &now);
     if (function)
         client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "warning: in a local trial, the program trapped in the function %s"), function);

@@ -137,11 +137,13 @@ static uint64_t open_runs(const struct dsdn *a, uint8_t reached)
     return cnt;
 }
 
-static int prepay(struct dsdn *a, const struct dsdn_buffer *shares, uint64_t left, struct dsdn_error *error)
+static int prepay(struct dsdn *a, const struct dsdn_buffer *shares, uint64_t left, uint32_t runs_ahead,
+                  struct dsdn_error *error)
 {
     const struct share *all = (const void *)shares->bytes;
     const struct payer payer = client_payer(a);
-    const uint64_t open = open_runs(a, DSDN_WORK_QUEUED), assigned = open_runs(a, DSDN_WORK_ASSIGNED);
+    const uint64_t open = open_runs(a, DSDN_WORK_QUEUED) + runs_ahead;
+    const uint64_t assigned = open_runs(a, DSDN_WORK_ASSIGNED) + runs_ahead;
     int rc = DSDN_OK;
     for (size_t i = 0; !rc && i < shares->len / sizeof *all; i++) {
         uint64_t units = dsdn_mul_div_up(dsdn_read_price(follower_state(&a->follower)), all[i].bytes, GIB);
@@ -175,7 +177,7 @@ void client_layer_reads_pay(struct dsdn *a, const struct layer_reads *reads)
     for (size_t i = 0; !rc && i < reads->input_cnt; i++)
         rc = share_input(follower_state(&a->follower), &reads->inputs[i], reads->readers, &shares, &why);
     if (!rc) rc = agent_open_transfers(a, &why);
-    if (!rc) rc = prepay(a, &shares, price, &why);
+    if (!rc) rc = prepay(a, &shares, price, reads->runs_ahead, &why);
     agent_close_transfers(a);
     dsdn_buffer_free(&shares);
     if (rc && rc != DSDN_E_INTERRUPTED)

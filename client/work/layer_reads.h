@@ -21,6 +21,7 @@ struct layer_reads {
     uint32_t readers; /* nodes that will fetch them */
     const struct input_read *inputs;
     size_t input_cnt;
+    uint32_t runs_ahead; /* that are paid for, and will be submitted together with this one */
 };
 
 /* What one node reads. */

@@ -9,6 +9,7 @@
 #include "views/tokens.h"
 
 #include <sodium.h>
+#include <stdlib.h>
 
 enum {
     NEEDED_MS = 3 * 3600000, /* the longest that a workload waits and runs */
@@ -138,6 +139,32 @@ int client_layer_store(struct dsdn *a, struct dsdn_layer *layer, const char *pat
     rc = terms->confirmed ? client_upload_for_workload(a, &(struct upload_file){&f.put, object, NULL}, 1, error)
                           : client_upload_checked(a, &f.put, object, error);
     if (!rc) locate(a, &f, object, layer);
+    return rc;
+}
+
+int client_layers_store_together(struct dsdn *a, const struct layer_source *sources, uint32_t cnt,
+                                 const struct layer_terms *terms, struct dsdn_error *error)
+{
+    struct pending {
+        struct layer_file file;
+        struct dsdn_layer *layer;
+        uint8_t object[32];
+    } *pending = calloc((size_t)cnt + 1, sizeof *pending);
+    struct upload_file *files = calloc((size_t)cnt + 1, sizeof *files);
+    uint32_t missing = 0;
+    int rc = pending && files ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
+    for (uint32_t i = 0; !rc && i < cnt; i++) {
+        if (client_layer_find(a, sources[i].layer, sources[i].path, terms)) continue;
+        struct pending *p = &pending[missing];
+        p->layer = sources[i].layer;
+        files[missing++] = (struct upload_file){&p->file.put, p->object, NULL};
+        rc = prepare(a, p->layer, sources[i].path, terms, &p->file, error);
+    }
+    if (!rc) rc = client_upload_for_workload(a, files, missing, error);
+    for (uint32_t i = 0; !rc && i < missing; i++)
+        locate(a, &pending[i].file, pending[i].object, pending[i].layer);
+    free(files);
+    free(pending);
     return rc;
 }
 

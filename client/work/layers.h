@@ -26,6 +26,14 @@ int client_layer_store(struct dsdn *a, struct dsdn_layer *layer, const char *pat
 bool client_layer_find(const struct dsdn *a, struct dsdn_layer *layer, const char *path,
                        const struct layer_terms *terms);
 
+struct layer_source {
+    struct dsdn_layer *layer;
+    const char *path;
+};
+/* client_layers_store_together stores small layers of workloads so that they share their batches. */
+int client_layers_store_together(struct dsdn *a, const struct layer_source *sources, uint32_t cnt,
+                                 const struct layer_terms *terms, struct dsdn_error *error);
+
 /* client_layer_save downloads a layer that this key has stored. */
 int client_layer_save(struct dsdn *a, const struct dsdn_layer *layer, const char *path, struct dsdn_error *error);
 

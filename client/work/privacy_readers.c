@@ -6,13 +6,14 @@
  *
  *   - A draw follows from the workload's name, which the client picks.  It tries names until the first nodes
  *     of the draw are chosen ones.  Two of those run it and must agree.  If the log goes on to a node that is
- *     not chosen, that one has no key, and declines.  A job of a series has its name already, and so one try.
+ *     not chosen, that one has no key, and declines.  A job of a series tries the variants of its name.
  *   - A slot belongs to one node, which nobody checks (privacy_contract.c).
  *
  * A name is judged only by whose nodes it draws, and never by whether they take work now.  The sequencer can
  * influence the latter, and could so steer the run to nodes of its own (draw.h). */
 #include "client/work/privacy.h"
 
+#include "client/work/series.h"
 #include "roles/book/queries.h"
 #include "roles/work/queries.h"
 #include "statemachine/partial.h"
@@ -23,8 +24,8 @@
 
 enum {
     AGREEING = 2,
-    NAMES_MAX = 1024,    /* that are tried for a draw ... */
-    RANKED_MAX = 1 << 19 /* ... unless that ranks more workers than this, in all */
+    NAMES_MAX = WORK_NAME_VARIANTS, /* that are tried for a draw ... */
+    RANKED_MAX = 1 << 19            /* ... unless that ranks more workers than this, in all */
 };
 
 int client_privacy_choice(const struct dsdn *a, const struct privacy *p, struct consent *c,
@@ -49,11 +50,14 @@ static void take_name(const struct dsdn *a, struct privacy *p, const uint8_t nam
     dsdn_work_key(a->key.public_key, p->name, p->workload);
 }
 
-static void take_random_name(const struct dsdn *a, struct privacy *p)
+static void take_random_name(const struct dsdn *a, const struct work_terms *terms)
 {
     uint8_t name[32];
-    randombytes_buf(name, sizeof name);
-    take_name(a, p, name);
+    if (terms->series)
+        client_series_variant(terms->series->name, randombytes_uniform(WORK_NAME_VARIANTS), name);
+    else
+        randombytes_buf(name, sizeof name);
+    take_name(a, terms->privacy, name);
 }
 
 static bool has_only_names(const struct consent *c)
@@ -89,16 +93,17 @@ static int draw_once(struct dsdn *a, const struct job *j, const struct consent *
     return rc;
 }
 
-static int find_name(struct dsdn *a, const struct job *j, const struct consent *c, struct privacy *p,
-                     struct dsdn_error *error)
+static int find_name(struct dsdn *a, const struct job *j, const struct work_terms *terms,
+                     const struct consent *c, struct dsdn_error *error)
 {
+    struct privacy *p = terms->privacy;
     const uint32_t workers = dsdn_table_whole(follower_state(&a->follower), dsdn_TABLE_worker)->row_end;
     const uint32_t tries = MIN(NAMES_MAX, RANKED_MAX / (workers + 1) + 1);
     uint8_t best[32];
     bool is_whole = false;
     int rc = DSDN_OK;
     for (uint32_t i = 0, most = 0; !rc && !is_whole && i < tries; i++) {
-        take_random_name(a, p);
+        take_random_name(a, terms);
         rc = draw_once(a, j, c, p, &(struct draw_prober){probe_none, nullptr}, &is_whole, error);
         if (!is_whole && p->readers.cnt < most) continue;
         most = p->readers.cnt;
@@ -116,7 +121,7 @@ static int choose_by_draw(struct dsdn *a, const struct job *j, const struct work
     uint32_t available = 0;
     bool is_whole = false;
     int rc = client_job_await_workers(j, a, terms, error);
-    if (!rc && !terms->series) rc = find_name(a, j, c, p, error);
+    if (!rc) rc = find_name(a, j, terms, c, error);
     if (!rc) rc = draw_once(a, j, c, p, &(struct draw_prober){probe_workers, a}, &is_whole, error);
     if (rc) return rc;
     if (!is_whole && p->readers.cnt < j->asks.replicas) {
@@ -241,10 +246,7 @@ int client_privacy_choose_readers(struct dsdn *a, struct job *j, const struct wo
     struct privacy *p = terms->privacy;
     struct consent c;
     p->readers.cnt = 0;
-    if (terms->series)
-        take_name(a, p, terms->series->name);
-    else
-        take_random_name(a, p);
+    take_random_name(a, terms);
     int rc = client_privacy_choice(a, p, &c, error);
     if (!rc)
         rc = terms->contract ? choose_by_contract(a, j, terms, &c, error)

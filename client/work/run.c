@@ -4,6 +4,7 @@
 #include "client/work/run_secrets.h"
 #include "client/work/job.h"
 #include "client/work/layer_reads.h"
+#include "client/work/series.h"
 #include "client/work/work_records.h"
 
 #include "client/files/upload.h"
@@ -17,6 +18,7 @@
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -32,7 +34,22 @@ struct running {
     struct job_bill bill;
     struct work_terms terms;
     struct dsdn_buffer model; /* its program */
+
+    uint8_t *key;                           /* the caller's, for that of the workload */
+    struct dsdn_ev_workload_submitted event; /* and what it points to: */
+    uint8_t name[32], rows[JOB_PARTS][32];
 };
+
+/* Runs that share their batches: one, or those of a group (series.h). */
+struct runs {
+    struct running *const *items;
+    uint32_t cnt;
+};
+
+static struct work_group *group_of(const struct running *r)
+{
+    return r->terms.series ? r->terms.series->group : NULL;
+}
 
 int client_job_await_workers(const struct job *j, struct dsdn *a, const struct work_terms *terms, struct dsdn_error *error)
 {
@@ -49,15 +66,11 @@ int client_job_await_workers(const struct job *j, struct dsdn *a, const struct w
     return rc;
 }
 
-int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error)
+static int check_balance(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error)
 {
     char all[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
-    uint64_t needed = fee < UINT64_MAX - bill->files ? fee + bill->files : UINT64_MAX;
-    if (needed <= bill->spendable) {
-        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"),
-                   cli_tokens_text(fee, run), cli_tokens_text(bill->files + bill->funding.prepaid, all));
-        return agent_confirm(a, &(struct dsdn_price){needed, bill->spendable, bill->days, 0}, error);
-    }
+    const uint64_t needed = dsdn_capped_add(fee, bill->files);
+    if (needed <= bill->spendable) return DSDN_OK;
     dsdn_hex_encode(a->key.public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "%s tokens are needed, %s of them for the run, and the balance is %s: %s are missing.  Nothing was "
@@ -66,14 +79,45 @@ int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill
                      cli_tokens_text(needed - bill->spendable, lacks), key);
 }
 
+static uint64_t cost_of_files(const struct job_bill *bill)
+{
+    return bill->files + bill->funding.prepaid;
+}
+
+int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error)
+{
+    char files[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN];
+    const int rc = check_balance(a, fee, bill, error);
+    if (rc) return rc;
+    agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"),
+               cli_tokens_text(fee, run), cli_tokens_text(cost_of_files(bill), files));
+    return agent_confirm(a, &(struct dsdn_price){dsdn_capped_add(fee, bill->files), bill->spendable, bill->days, 0}, error);
+}
+
 static uint64_t cost_of(const struct running *r, uint64_t fee)
 {
-    return dsdn_capped_add(fee, r->bill.files + r->bill.funding.prepaid);
+    return dsdn_capped_add(fee, cost_of_files(&r->bill));
 }
 
 static bool exceeds_ceiling(const struct running *r, uint64_t fee)
 {
     return r->terms.ceiling && cost_of(r, fee) > r->terms.ceiling;
+}
+
+/* The bill of a group is not the sum of its runs' bills, because they share what the account has left. */
+static int approve_in_group(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_error *error)
+{
+    const struct work_series *series = r->terms.series;
+    struct work_group *group = series->group;
+    struct job_bill all = group->bill;
+    int rc = client_job_bill_more(&r->job, a, &all, error);
+    const uint64_t files = dsdn_capped_sub(cost_of_files(&all), cost_of_files(&group->bill));
+    if (!rc) rc = check_balance(a, dsdn_capped_add(group->fees, fee), &all, error);
+    if (!rc) rc = series->approve(series->self, &r->job, &(struct work_price){fee, dsdn_capped_add(fee, files)}, error);
+    if (rc) return rc;
+    group->bill = all;
+    group->fees += r->fee;
+    return DSDN_OK;
 }
 
 static int confirm(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_error *error)
@@ -83,7 +127,9 @@ static int confirm(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_
     if (!rc && exceeds_ceiling(r, fee))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the run and its files may cost %s tokens, and max_cost is %s; nothing was paid for the run",
                          cli_tokens_text(cost_of(r, fee), cost), cli_tokens_text(r->terms.ceiling, ceiling));
-    if (!rc && r->terms.series) rc = r->terms.series->approve(r->terms.series->self, &r->job, &r->bill, fee, error);
+    if (!rc && group_of(r)) return approve_in_group(r, a, fee, error);
+    if (!rc && r->terms.series)
+        rc = r->terms.series->approve(r->terms.series->self, &r->job, &(struct work_price){fee, cost_of(r, fee)}, error);
     return rc ? rc : client_job_confirm(a, fee, &r->bill, error);
 }
 
@@ -105,6 +151,7 @@ static int fit_ceiling(struct running *r, struct dsdn *a, struct dsdn_error *err
 static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     char royalty[CLI_TOKENS_LEN];
+    r->job.options.copies = client_work_copies(a, r->job.options.copies);
     int rc = client_job_bill(&r->job, a, &r->bill, error);
     if (!rc && r->terms.privacy && r->terms.privacy->needs_contract) {
         r->fee = 0; /* --fee limits the price of the slot */
@@ -155,28 +202,53 @@ static int note_manifest(const struct running *r, const struct dsdn *a, struct d
     return rc;
 }
 
-static int upload_parts(struct running *r, struct dsdn *a, struct dsdn_error *error)
+/* The first of these runs whose part is the same public file. */
+static const struct running *first_with_part(struct runs runs, const struct running *r, int part)
 {
-    const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input, r->job.options.store};
-    struct dsdn_put_options puts[JOB_PARTS];
-    struct upload_file files[JOB_PARTS];
-    uint32_t cnt = 0;
-    for (int i = 0; i < JOB_PARTS; i++) {
-        puts[i] = client_job_upload_options(&r->job, i);
-        if (r->job.parts[i].bytes.len) files[cnt++] = (struct upload_file){&puts[i], r->objects[i], given[i] ? given[i] : puts[i].name};
+    const struct dsdn_view bytes = r->job.parts[part].bytes;
+    for (uint32_t k = 0; !r->terms.privacy && runs.items[k] != r; k++) {
+        const struct dsdn_view other = runs.items[k]->job.parts[part].bytes;
+        if (other.len == bytes.len && (!bytes.len || memcmp(other.bytes, bytes.bytes, bytes.len) == 0)) return runs.items[k];
     }
-    return client_upload_for_workload(a, files, cnt, error);
+    return r;
 }
 
-static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
+static int upload_parts(struct runs runs, struct dsdn *a, struct dsdn_error *error)
 {
+    struct dsdn_put_options puts[WORK_GROUP_MAX * JOB_PARTS];
+    struct upload_file files[WORK_GROUP_MAX * JOB_PARTS];
+    uint32_t cnt = 0;
+    for (uint32_t k = 0; k < runs.cnt; k++) {
+        struct running *r = runs.items[k];
+        const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input, r->job.options.store};
+        for (int i = 0; i < JOB_PARTS; i++) {
+            if (!r->job.parts[i].bytes.len || first_with_part(runs, r, i) != r) continue;
+            puts[cnt] = client_job_upload_options(&r->job, i);
+            files[cnt] = (struct upload_file){&puts[cnt], r->objects[i], given[i] ? given[i] : puts[cnt].name};
+            cnt++;
+        }
+    }
+    const int rc = client_upload_for_workload(a, files, cnt, error);
+    for (uint32_t k = 0; k < runs.cnt; k++)
+        for (int i = 0; i < JOB_PARTS; i++) memmove(runs.items[k]->objects[i], first_with_part(runs, runs.items[k], i)->objects[i], 32);
+    return rc;
+}
+
+static int upload(struct runs runs, struct dsdn *a, struct dsdn_error *error)
+{
+    struct job *jobs[WORK_GROUP_MAX];
     struct work_visit visit;
-    int rc = client_work_enter(a, r->job.options.days, &visit, error);
-    memcpy(r->owner, a->key.public_key, 32);
-    if (!rc) rc = client_job_store_layers(&r->job, a, error);
-    if (!rc && r->terms.privacy) client_privacy_bind(r->terms.privacy, &r->job);
-    if (!rc) rc = upload_parts(r, a, error);
-    if (!rc && r->job.image && !r->terms.model) rc = note_manifest(r, a, error);
+    int rc = client_work_enter(a, runs.items[0]->job.options.days, &visit, error);
+    for (uint32_t k = 0; k < runs.cnt; k++) {
+        jobs[k] = &runs.items[k]->job;
+        memcpy(runs.items[k]->owner, a->key.public_key, 32);
+    }
+    if (!rc) rc = client_job_store_layers(jobs, runs.cnt, a, error);
+    for (uint32_t k = 0; !rc && k < runs.cnt; k++)
+        if (runs.items[k]->terms.privacy) client_privacy_bind(runs.items[k]->terms.privacy, jobs[k]);
+    if (!rc) rc = upload_parts(runs, a, error);
+    for (uint32_t k = 0; !rc && k < runs.cnt; k++)
+        if (jobs[k]->image && !runs.items[k]->terms.model) rc = note_manifest(runs.items[k], a, error);
     return client_work_leave(a, &visit, rc);
 }
 
@@ -216,11 +288,11 @@ static int probe_workers(void *agent, struct probe *probes, uint32_t cnt, struct
     return client_probe_nodes(agent, probes, cnt, 0, error);
 }
 
-/* Says it to the log, and looks whether that counted. */
-static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
+/* Writes the event, and the records by which its result will be judged. */
+static int describe(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    uint8_t name[32], rows[3][32] = {{0}};
+    uint8_t *name = r->name, (*rows)[32] = r->rows;
     uint64_t now = agent_now(a);
     int rc = DSDN_OK;
     if (r->terms.privacy)
@@ -237,38 +309,63 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
                 return dsdn_fail(error, DSDN_E_NOT_FOUND, "a file of the workload was deleted after its upload");
             memcpy(rows[i], dsdn_object_at(s, row)->object, 32);
         }
-    struct dsdn_ev_workload_submitted e = {.workload = name,
-                                           .kind = r->job.asks.kind,
-                                           .module = rows[0],
-                                           .input = rows[1],
-                                           .store = rows[2],
-                                           .program = r->job.ids.program,
-                                           .input_hash = r->job.ids.input_hash,
-                                           .state_root_before = r->job.ids.state_root,
-                                           .steps_max = r->job.asks.steps_max,
-                                           .cpu = r->job.asks.cpu,
-                                           .memory_mb = r->job.asks.memory_mb,
-                                           .max_fee = {0, r->fee},
-                                           .replicas =
-                                               (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
-    client_terms_apply(a, &r->terms, &e);
+    r->event = (struct dsdn_ev_workload_submitted){.workload = name,
+                                                   .kind = r->job.asks.kind,
+                                                   .module = rows[0],
+                                                   .input = rows[1],
+                                                   .store = rows[2],
+                                                   .program = r->job.ids.program,
+                                                   .input_hash = r->job.ids.input_hash,
+                                                   .state_root_before = r->job.ids.state_root,
+                                                   .steps_max = r->job.asks.steps_max,
+                                                   .cpu = r->job.asks.cpu,
+                                                   .memory_mb = r->job.asks.memory_mb,
+                                                   .max_fee = {0, r->fee},
+                                                   .replicas = (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
+    client_terms_apply(a, &r->terms, &r->event);
     struct dsdn_row_workload w = r->job.asks;
     memcpy(w.submitter, a->key.public_key, 32);
     dsdn_work_key(w.submitter, name, w.workload);
     rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
     if (!rc) rc = client_trial_record(a->options.home, s, w.workload, &r->job.trial, error);
-    if (rc) return rc;
-    memcpy(key, w.workload, 32);
-    rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);
-    if (dsdn_workload_find(follower_state(&a->follower), key) != DSDN_NO_ROW) return DSDN_OK;
-    if (agent_decided(a) || a->sent.end == TRACKER_REJECTED) memset(key, 0, 32);
+    if (!rc) memcpy(r->key, w.workload, 32);
     return rc;
 }
 
-static int store(struct running *r, struct dsdn *a, struct dsdn_error *error)
+/* Another command may have submitted the same job since it was planned. */
+static bool is_submitted(struct running *r, const struct dsdn *a)
 {
-    int rc = client_work_fund(a, &r->bill.funding, error);
-    return rc ? rc : upload(r, a, error);
+    const uint32_t row = r->terms.series ? client_series_find(a, r->terms.series->name) : DSDN_NO_ROW;
+    if (row != DSDN_NO_ROW) memcpy(r->key, dsdn_workload_at(follower_state(&a->follower), row)->workload, 32);
+    return row != DSDN_NO_ROW;
+}
+
+/* Says it to the log, and looks whether that counted. */
+static int submit(struct runs runs, struct dsdn *a, struct dsdn_error *error)
+{
+    static_assert((int)WORK_GROUP_MAX <= (int)AGENT_EVENTS_MAX, "a group is one transaction");
+    struct agent_event events[WORK_GROUP_MAX];
+    uint32_t cnt = 0, missing = 0;
+    int rc = DSDN_OK;
+    for (uint32_t k = 0; !rc && k < runs.cnt; k++) {
+        if (is_submitted(runs.items[k], a)) continue;
+        rc = describe(runs.items[k], a, error);
+        events[cnt++] = (struct agent_event){dsdn_EVENT_workload_submitted, &runs.items[k]->event};
+    }
+    if (rc || !cnt) return rc;
+    rc = agent_do_all(a, events, cnt, error);
+    for (uint32_t k = 0; k < runs.cnt; k++) {
+        if (dsdn_workload_find(follower_state(&a->follower), runs.items[k]->key) != DSDN_NO_ROW) continue;
+        if (agent_decided(a) || a->sent.end == TRACKER_REJECTED) memset(runs.items[k]->key, 0, 32);
+        missing++;
+    }
+    return missing ? rc : DSDN_OK;
+}
+
+static int store(struct runs runs, struct dsdn *a, const struct job_bill *bill, struct dsdn_error *error)
+{
+    int rc = client_work_fund(a, &bill->funding, error);
+    return rc ? rc : upload(runs, a, error);
 }
 
 /* Another machine with this key may have cleaned up a file that an earlier workload had left, and that this
@@ -288,31 +385,59 @@ static bool has_lost_a_file(const struct running *r, const struct dsdn *a)
     return false;
 }
 
-/* A file keeps its key when it is stored again, so this also serves a workload that is submitted already. */
-static int restore_files(struct running *r, struct dsdn *a, struct dsdn_error *error)
+/* A file keeps its key when it is stored again, so this also serves a workload that is submitted already.
+ * Sets *had_lost if there was such a file. */
+static int restore_files(struct runs runs, struct dsdn *a, bool *had_lost, struct dsdn_error *error)
 {
-    if (!has_lost_a_file(r, a)) return DSDN_OK;
-    int rc = client_job_bill(&r->job, a, &r->bill, error);
-    return rc ? rc : store(r, a, error);
+    int rc = DSDN_OK;
+    *had_lost = false;
+    for (struct running *const *r = runs.items; !rc && r < runs.items + runs.cnt; r++) {
+        if (!has_lost_a_file(*r, a)) continue;
+        *had_lost = true;
+        rc = client_job_bill(&(*r)->job, a, &(*r)->bill, error);
+        if (!rc) rc = store((struct runs){r, 1}, a, &(*r)->bill, error);
+    }
+    return rc;
 }
 
-/* One call that writes, so that no other command of this home uses up the funds or deletes a file in between.
- */
-static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
+static int rent_slot(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
-    r->job.options.copies = client_work_copies(a, r->job.options.copies);
-    int rc = check_money(r, a, error);
-    if (rc || (rc = store(r, a, error)) || (rc = restore_files(r, a, error))) return rc;
-    if (r->terms.privacy && (rc = client_privacy_contract(a, &r->job, &r->terms, error))) return rc;
-    const struct layer_reads reads = client_job_layer_reads(&r->job);
-    client_layer_reads_pay(a, &reads); /* first, so that a client that is killed leaves no run at the free rate */
-    rc = submit(r, a, key, error);
-    if (rc && a->sent.rejected_cnt && has_lost_a_file(r, a) && !(rc = restore_files(r, a, error)))
-        rc = submit(r, a, key, error);
-    if (!rc && !r->terms.privacy) rc = restore_files(r, a, error); /* a private file would get a new key */
+    return r->terms.privacy ? client_privacy_contract(a, &r->job, &r->terms, error) : DSDN_OK;
+}
+
+/* Within one call that writes, so that no other command of this home uses up the funds or deletes a file in between. */
+static int store_and_submit(struct runs runs, struct dsdn *a, const struct job_bill *bill, struct dsdn_error *error)
+{
+    struct running *first = runs.items[0];
+    bool had_lost;
+    int rc = store(runs, a, bill, error);
+    if (!rc) rc = restore_files(runs, a, &had_lost, error);
+    if (!rc && !group_of(first)) rc = rent_slot(first, a, error);
+    if (rc) return rc;
+    for (uint32_t k = 0; k < runs.cnt; k++) { /* first, so that a client that is killed leaves no run at the free rate */
+        struct layer_reads reads = client_job_layer_reads(&runs.items[k]->job);
+        reads.runs_ahead = k;
+        client_layer_reads_pay(a, &reads);
+    }
+    rc = submit(runs, a, error);
+    if (rc && a->sent.rejected_cnt) {
+        const int restored = restore_files(runs, a, &had_lost, error);
+        if (had_lost) rc = restored ? restored : submit(runs, a, error);
+    }
+    if (!rc && !first->terms.privacy) rc = restore_files(runs, a, &had_lost, error); /* a private file would get a new key */
     if (!rc) client_work_tidy(a);
-    if (!rc && !r->terms.privacy) client_work_tell_stay(a, r->job.options.days);
+    if (!rc && !first->terms.privacy) client_work_tell_stay(a, first->job.options.days);
     return rc;
+}
+
+/* A run of a group rents its slot at once, so that the price is the approved one, and the next run finds it. */
+static int pay(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = agent_begin(a, AGENT_WRITES, error);
+    if (rc) return rc;
+    rc = check_money(r, a, error);
+    if (!rc) rc = group_of(r) ? rent_slot(r, a, error) : store_and_submit((struct runs){&r, 1}, a, &r->bill, error);
+    return agent_end(a, rc);
 }
 
 /* Finds the contract or the model, and adapts the options to them. */
@@ -340,16 +465,28 @@ static int prepare_image(struct running *r, struct dsdn_error *error)
     return rc;
 }
 
-static void add_second_node(struct running *r, const struct dsdn *a)
+/* Nodes would only repeat the crash, for a fee. */
+static int refuse_crash(struct running *r, const struct dsdn *a, struct dsdn_error *error)
 {
-    if (client_job_need_second_node(&r->job))
-        agent_info(a, "%s", TR(a, "no trial on this machine has given its result, so two nodes run it and must agree"));
+    const int rc = client_job_run(&r->job, r->terms.crash, error);
+    if (rc) return rc;
+    agent_warn(a, "%s", TR(a, "The program crashed in a trial on this machine, so nothing was sent or paid; --force submits it anyway."));
+    return client_fail(error, &(*r->terms.crash)->failure);
 }
 
-static int run(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
+static int try_module(struct running *r, const struct dsdn *a, struct dsdn_error *error)
+{
+    const int rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
+    if (r->terms.keeps_steps) r->job.asks.steps_max = r->asked_steps;
+    if (!rc && r->job.trapped && r->terms.crash) return refuse_crash(r, a, error);
+    if (!rc && !r->job.trial.finished && client_job_need_second_node(&r->job))
+        agent_info(a, "%s", TR(a, "no trial on this machine has given its result, so two nodes run it and must agree"));
+    return rc;
+}
+
+static int plan(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, struct dsdn_error *error)
 {
     struct dsdn_run_options o;
-    memset(workload, 0, 32);
     int rc = client_copy_in(&o, sizeof o, options, error);
     o.struct_size = sizeof o;
     if (!rc) rc = client_audience_check(&o, &r->terms, error);
@@ -360,26 +497,68 @@ static int run(struct running *r, struct dsdn *client, const struct dsdn_run_opt
     if (!rc && r->job.image) rc = prepare_image(r, error);
     r->fee = r->job.options.max_fee;
     r->asked_steps = r->job.asks.steps_max;
-    if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
-    if (!rc && r->job.asks.kind == DSDN_WORK_WASM && !r->job.trial.finished) add_second_node(r, client);
+    if (!rc && r->job.asks.kind == DSDN_WORK_WASM) rc = try_module(r, client, error);
     if (r->terms.model) r->job.parts[JOB_PROGRAM].bytes.len = 0; /* its publisher stores it */
-    if (!rc) rc = check(r, client, error);
-    if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
-    if (!rc) rc = agent_end(client, store_and_submit(r, client, workload, error));
-    client_job_close(&r->job);
-    dsdn_buffer_free(&r->model);
-    return rc;
+    return rc ? rc : check(r, client, error);
 }
 
-int client_run_workload(struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
+static void free_running(struct running *r)
 {
-    return run(&(struct running){.fee = 0}, client, options, with_trial, workload, error);
+    client_job_close(&r->job);
+    dsdn_buffer_free(&r->model);
+    free(r);
+}
+
+/* Files of one name cannot be uploaded together, and a public manifest has that of its program. */
+static void join_group(struct running *r, struct work_group *group)
+{
+    struct job_part *manifest = &r->job.parts[JOB_PROGRAM];
+    char hex[17];
+    assert(client_group_has_room(group) && r->job.image && manifest->owned);
+    dsdn_hex_encode(r->terms.series->name, 8, hex);
+    if (!r->terms.privacy) (void)snprintf(manifest->name, sizeof manifest->name, "job-%s", hex);
+    manifest->path = NULL;
+    for (int i = 0; i < JOB_PARTS; i++) group->held_bytes += r->job.parts[i].bytes.len;
+    group->runs[group->cnt++] = r;
 }
 
 int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *options, const struct work_terms *terms, uint8_t workload[32],
                         struct dsdn_error *error)
 {
-    return run(&(struct running){.terms = *terms}, client, options, !terms->keeps_steps, workload, error);
+    struct running *r = malloc(sizeof *r);
+    memset(workload, 0, 32);
+    if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a run");
+    *r = (struct running){.terms = *terms, .key = workload};
+    int rc = plan(r, client, options, error);
+    if (!rc) rc = pay(r, client, error);
+    if (!rc && group_of(r))
+        join_group(r, group_of(r));
+    else
+        free_running(r);
+    return rc;
+}
+
+void client_group_drop(struct work_group *group)
+{
+    for (uint32_t k = 0; k < group->cnt; k++) free_running(group->runs[k]);
+    *group = (struct work_group){.cnt = 0};
+}
+
+/* Another command of this home may have used the account since the runs were planned. */
+static int bill_and_submit(struct runs runs, struct dsdn *a, struct dsdn_error *error)
+{
+    struct job_bill bill = {.files = 0};
+    int rc = DSDN_OK;
+    for (uint32_t k = 0; !rc && k < runs.cnt; k++) rc = client_job_bill_more(&runs.items[k]->job, a, &bill, error);
+    return rc ? rc : store_and_submit(runs, a, &bill, error);
+}
+
+int client_group_submit(struct dsdn *a, struct work_group *group, struct dsdn_error *error)
+{
+    int rc = group->cnt ? agent_begin(a, AGENT_WRITES, error) : DSDN_OK;
+    if (!rc && group->cnt) rc = agent_end(a, bill_and_submit((struct runs){group->runs, group->cnt}, a, error));
+    client_group_drop(group);
+    return rc;
 }
 
 int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)
@@ -397,7 +576,7 @@ int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *option
                          .around = surroundings_for(&client->options)};
     rc = client_take_piped_input(&client->options, &copy, &input, error);
     rc = outgoing_end(&o, rc ? rc : client_check_run_files(&o, &copy, true, error), error);
-    if (!rc) rc = client_run_workload(client, &copy, true, workload, error);
+    if (!rc) rc = client_run_on_terms(client, &copy, &(struct work_terms){.privacy = NULL}, workload, error);
     free(input);
     return rc;
 }

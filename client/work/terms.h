@@ -6,16 +6,8 @@
 #include "roles/events.h"
 
 struct job;
-struct job_bill;
 struct privacy;
-
-/* The part that a command with many runs has in the submission of one. */
-struct work_series {
-    uint8_t name[32]; /* of the workload, which nobody else can predict */
-    /* Is called before anything is paid, and may refuse.  `fee` is that of the run, or the price of a new slot. */
-    int (*approve)(void *self, const struct job *j, const struct job_bill *bill, uint64_t fee, struct dsdn_error *error);
-    void *self;
-};
+struct work_series;
 
 /* Zeros mean the tariff and no model. */
 struct work_terms {
@@ -24,10 +16,12 @@ struct work_terms {
     const char *image_option;     /* the name of a given option that only an image can use; NULL: none */
 
     struct privacy *privacy; /* privacy.h; NULL: the run is public */
-    const struct work_series *series; /* NULL: the run is on its own */
+    const struct work_series *series; /* series.h; NULL: the run is on its own */
 
     uint64_t ceiling; /* the most that the run and its files may cost, in base units; 0: no limit */
     bool keeps_steps; /* no trial lowers the limit of a module */
+    /* Gets the result of a module that traps in its trial, which then fails as it did.  NULL: it is submitted. */
+    struct dsdn_result **crash;
     /* An image gets this time, or its default if that is more.  Under the ceiling it may get less than its default. */
     uint32_t least_seconds;
 

@@ -4,7 +4,7 @@
 # usage: check_scans.sh SOURCE_DIRECTORY
 set -euo pipefail
 cd "$1"
-only_with_log='^client/(deploy/run|operator/(certify|committee|node|retire)|work/(draw|job|work_cleanup|workloads))\.c$'
+only_with_log='^client/(operator/(certify|committee|node|retire)|work/(draw|job|work_cleanup|workloads))\.c$'
 # shellcheck disable=SC2016 # an awk program
 find client sdks/c apps/dsdn sinks/{buckets,files,gateway,handler} services/{gateway,s3} services/host/{bucket_,payer,rent_}* -name '*.c' |
     grep -Ev "$only_with_log" | xargs awk '

@@ -554,6 +554,13 @@ static void a_file_that_is_cleaned_up_during_a_submission_is_stored_again(void *
     assert_true(nodes.upload_cnt == 2 && is_stored(workload()->module));
 }
 
+static bool slow_machine(void *self)
+{
+    (void)self;
+    rig.ticks += SECOND_MS;
+    return false;
+}
+
 static void a_result_is_checked_against_the_log(void **unused)
 {
     static uint8_t bytes[DSDN_ANSWER_HEAD + 3];
@@ -562,7 +569,9 @@ static void a_result_is_checked_against_the_log(void **unused)
     uint8_t output_hash[32], store_hash[32], store_key[32];
     (void)unused;
     rent_workers(&chain);
-    succeeds(run_on((struct work_terms){.keeps_steps = true}, PROGRAM(succeeding, .nodes = 1)));
+    rig.client->options.cancelled = slow_machine; /* so that no trial knows the result */
+    succeeds(run(PROGRAM(looping, .nodes = 1)));
+    rig.client->options.cancelled = NULL;
     fails(INCOMPLETE, "no result yet: waiting for a node", get_result(false));
     assert_described("\"state\":\"queued\",\"kind\":\"wasm\",\"pricing\":\"tariff\",\"submitter\":\"",
                      rig_key(BOB));
@@ -675,13 +684,6 @@ static void the_input_in_the_log_selects_one_of_several_trials(void **unused)
 }
 
 /* Each look at it takes a second, so a trial is over after a few. */
-static bool slow_machine(void *self)
-{
-    (void)self;
-    rig.ticks += SECOND_MS;
-    return false;
-}
-
 static void a_module_whose_trial_does_not_finish_gets_two_nodes(void **unused)
 {
     (void)unused;
@@ -697,9 +699,12 @@ static void a_module_whose_trial_does_not_finish_gets_two_nodes(void **unused)
     assert_int_equal(workload()->replicas, 3);
     succeeds(run_on((struct work_terms){.auction = true}, PROGRAM(looping, PLAIN)));
     assert_true(workload()->replicas <= 1);
-    succeeds(run_on((struct work_terms){.keeps_steps = true}, PROGRAM(succeeding, PLAIN)));
+    succeeds(run_on((struct work_terms){.keeps_steps = true}, PROGRAM(looping, PLAIN)));
     assert_int_equal(workload()->replicas, 2);
     assert_int_not_equal(access(sub(&rig.home, "trials").text, F_OK), 0);
+    succeeds(run_on((struct work_terms){.keeps_steps = true}, PROGRAM(succeeding, .steps = 5000)));
+    assert_true(workload()->replicas <= 1 && workload()->steps_max == 5000);
+    assert_int_equal(access(sub(&rig.home, "trials").text, F_OK), 0);
 }
 
 /* ---- matrix products ---- */

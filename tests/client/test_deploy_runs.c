@@ -197,7 +197,7 @@ static void the_intent_decides_how_a_program_runs(void **state)
                  {"test", "{type: batch, visibility: public}",
                   "sized test.wasm steps=10000000000 nodes=0 copies=3 days=0", true, 0},
                  {"test", "{type: ai, visibility: public}", "heavy test.wasm steps=17179869184", false, 1},
-                 {"test", "{type: ai, visibility: public, priority: high}", "nodes=1 copies=4", true, 1}};
+                 {"test", "{type: ai, visibility: public, priority: high}", "nodes=0 copies=4", true, 1}};
     (void)state;
     w.options.days = 9;
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -253,20 +253,29 @@ static void a_failed_run_is_recorded(void **state)
 {
     static const struct {
         bool exited;
-        int code;
-    } cases[] = {{true, DSDN_E_INCOMPLETE}, {true, DSDN_E_PROOF}, {false, DSDN_E_PROOF}, {false, DSDN_E_INCOMPLETE}};
+        int code, exit_code; /* -1: there is none to rely on */
+        uint64_t steps;
+    } cases[] = {{true, DSDN_E_INCOMPLETE, 3, 10000000000},
+                 {true, DSDN_E_PROOF, -1, 1},
+                 {false, DSDN_E_PROOF, -1, 10000000000},
+                 {false, DSDN_E_INCOMPLETE, -1, 9999999999},
+                 {false, DSDN_E_INCOMPLETE, -1, 10000000000}};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         nodes.result = (struct dsdn_result){.exited = cases[i].exited,
                                             .exit_code = 3,
+                                            .steps = cases[i].steps,
                                             .failure = {.code = cases[i].code, .message = "a\033b"}};
         assert_int_equal(deploy("type: batch"), cases[i].code);
-        assert_ptr_equal(run.result, &nodes.result);
+        assert_int_equal(run.result->exited ? (int)run.result->exit_code : -1, cases[i].exit_code);
+        assert_int_equal(run.result->steps, cases[i].steps);
         assert_has(w.d.ending, "a?b");
     }
     RIG_OK(deploy_find(&w.client, &w.options, &w.d, &rig.error));
     assert_int_equal(w.d.outcome, DEPLOY_FAILED);
+    nodes.result = (struct dsdn_result){.exited = true, .failure.code = DSDN_E_PROOF};
     RIG_OK(exec(NULL));
+    assert_false(run.result->exited);
 }
 
 static void a_module_that_traps_in_its_trial_is_not_uploaded(void **state)

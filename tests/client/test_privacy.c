@@ -186,7 +186,7 @@ static void a_submission_needs_exactly_one_audience(void **unused)
     const uint64_t nonce = nonce_of(BOB);
     struct dsdn_run_options options = *PROGRAM("any bytes", .is_public = false);
     fails(USAGE, "needs is_public", dsdn_run_workload(rig.client, &options, key, no_error()));
-    fails(USAGE, "needs is_public", client_run_workload(rig.client, &options, true, key, no_error()));
+    fails(USAGE, "needs is_public", client_run_on_terms(rig.client, &options, &(struct work_terms){.privacy = NULL}, key, no_error()));
     succeeds(client_audience_may_read(&options, "b", true, no_error()));
     succeeds(client_audience_may_write(&options, "b", true, no_error()));
     fails(USAGE, "the bucket b is public", client_audience_may_write(&options, "b", false, no_error()));

@@ -229,7 +229,7 @@ static void an_overtaken_run_or_cancellation_fails(void **unused)
     rig.meanwhile = bob_uses_his_nonce_elsewhere;
     fails(INCOMPLETE, "used nonce", run(PROGRAM(succeeding, PLAIN)));
     assert_true(dsdn_zero32(key));
-    succeeds(client_run_workload(rig.client, PROGRAM(succeeding, .steps = 5000, .is_public = true), false, key, no_error()));
+    succeeds(client_run_on_terms(rig.client, PROGRAM(succeeding, .steps = 5000, .is_public = true), &(struct work_terms){.keeps_steps = true}, key, no_error()));
     assert_int_equal(workload()->steps_max, 5000);
     rig.meanwhile = bob_uses_his_nonce_elsewhere;
     fails(INCOMPLETE, "used nonce", cancel());

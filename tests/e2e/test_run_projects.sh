@@ -48,6 +48,9 @@ says "version 2 $model a.txt"
 echo "== so is a large folder of a script"
 ends 6 dsdn run embed/main.py --local --fast
 says "--dir embed::/app" err
+before=$(stored)
+refuses 1 '`dsdn run embed` runs its folder' dsdn run embed/main.py --on "$node" --fast
+[ "$(stored)" = "$before" ] || fail "a script that lacks its files was uploaded"
 script=(dsdn run embed/main.py --dir embed::/app --dir embed/input --on "$node" --fast)
 ends 0 "${script[@]}"
 says "version 2 $model a.txt"
@@ -60,8 +63,12 @@ refuses 1 ".env" dsdn run embed/main.py --dir embed::/app --public --fast
 rm embed/.env
 
 echo "== deploy and exec"
+head -c 17M /dev/urandom >embed/model.bin # that no layer has yet
+model=$(md5sum <embed/model.bin | cut -c 1-32)
+before=$(stored)
 ends 0 dsdn deploy embed --on "$node" --fast -- deployed
 says "version 3 $model deployed a.txt"
+(($(stored) - before < 20 << 20)) || fail "deploy has stored $(($(stored) - before)) bytes for a model of 17 MiB"
 edit 4
 sends_little dsdn deploy embed --on "$node" --fast
 says "version 4 $model a.txt"
@@ -72,6 +79,23 @@ ends 0 dsdn exec embed -o answer
 says "version 4 $model a.txt" answer
 says "ran on this machine" err
 refuses 1 "--nodes has no effect" dsdn exec embed --nodes 1
+ends 0 dsdn deploy --rollback embed
+ends 0 dsdn exec embed --on "$node" --fast
+says "version 3 $model a.txt"
+
+echo "== exec --each"
+mkdir texts && echo x >texts/x.txt && echo y >texts/y.txt
+ends 0 dsdn sync texts dsdn://texts
+each=(dsdn exec embed --fast --each dsdn://texts -o dsdn://results --json)
+ends 1 "${each[@]}"
+says "unless you pass --private"
+sends_little "${each[@]}" --on "$node" -- job
+holds '.details | [.jobs, .finished] == [2, 2]'
+ends 0 dsdn sync dsdn://results results
+says "version 3 $model job" results/y.txt/stdout
+says y.txt results/y.txt/stdout
+ends 0 "${each[@]}" --on "$node" -- job
+holds '.details.finished_before == 2'
 
 echo "== a crash"
 mkdir crash
@@ -99,6 +123,16 @@ for audience in --public "--on=$node"; do
 done
 ends 0 dsdn run crash --json -- argument
 holds '.details.workload.state == "done"'
+
+echo "== a module that traps in its trial"
+printf '\0asm\1\0\0\0\1\5\1\x60\0\1\x7f\3\2\1\0\7\14\1\10dsdn_run\0\0\12\5\1\3\0\0\13' >trap.wasm
+before=$(dsdn status --json | jq '.details.workloads | length')
+ends 6 dsdn run trap.wasm --public --json
+holds '.details | .workload == null and .exit_code == null and (.failure | tostring | test("trapped"))'
+says "nothing was sent or paid" err
+[ "$(dsdn status --json | jq '.details.workloads | length')" = "$before" ] || fail "it was submitted"
+ends 6 dsdn run trap.wasm --public --force --json
+holds '.details.workload.state == "failed"'
 
 echo "== what does not run once"
 mkdir site

@@ -1,5 +1,6 @@
 #include "client/deploy/each/attempts.h"
 
+#include "client/work/series.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 
@@ -26,15 +27,13 @@ struct each_attempts each_attempts_of(const struct dsdn *a, const uint8_t print[
     struct each_attempts found = {0};
     for (uint64_t period = now < PERIODS ? 0 : now - PERIODS + 1; period <= now; period++) {
         for (uint64_t number = 0, gap = 0; gap < (period == now ? 1 : GAP_MAX); number++) {
-            uint8_t key[32];
             name_attempt(print, period, number, found.next_name);
-            dsdn_work_key(a->key.public_key, found.next_name, key);
-            const uint32_t row = dsdn_workload_find(s, key);
+            const uint32_t row = client_series_find(a, found.next_name);
             gap = row == DSDN_NO_ROW ? gap + 1 : 0;
             if (gap) continue;
             const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
             found.cnt++;
-            if (w->state <= DSDN_WORK_DONE && !is_lost(self, w)) memcpy(found.usable, key, 32);
+            if (w->state <= DSDN_WORK_DONE && !is_lost(self, w)) found.usable = w;
         }
     }
     return found;

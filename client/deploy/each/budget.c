@@ -5,6 +5,7 @@
 #include "roles/book/queries.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
+#include "statemachine/partial.h"
 
 #include <sys/param.h>
 
@@ -12,11 +13,6 @@ enum {
     MARGIN = 2,       /* for prices that move, and for jobs that are repeated */
     START_MS = 30000, /* for which a job occupies its slot besides its own time */
 };
-
-uint64_t each_budget_cost(const struct job_bill *bill, uint64_t fee)
-{
-    return dsdn_capped_add(fee, dsdn_capped_add(bill->files, bill->funding.prepaid));
-}
 
 static bool is_layer_of(const struct local_image *image, const char *path)
 {
@@ -36,7 +32,7 @@ static int files_of_later_job(struct dsdn *a, const struct local_image *program,
     for (size_t i = 0; i < DSDN_IMAGE_LAYERS_MAX; i++)
         if (is_layer_of(program, image.files[i])) image.files[i] = NULL;
     const int rc = client_job_bill(&later, a, &bill, error);
-    *cost = each_budget_cost(&bill, 0);
+    *cost = dsdn_capped_add(bill.files, bill.funding.prepaid);
     return rc;
 }
 
@@ -44,7 +40,7 @@ static int files_of_later_job(struct dsdn *a, const struct local_image *program,
 static uint64_t hourly_price(const struct dsdn *a, const uint8_t node[32], uint64_t fee)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_table *quotes = &s->tables[dsdn_TABLE_quote];
+    const struct dsdn_table *quotes = dsdn_table_whole(s, dsdn_TABLE_quote);
     struct dsdn_walk walk;
     uint64_t price = 0;
     for (uint32_t row = 0; row < quotes->row_end; row++) {
@@ -63,7 +59,7 @@ static int count_sellers(const struct dsdn *a, const struct privacy *p, const st
                          struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_table *workers = &s->tables[dsdn_TABLE_worker];
+    const struct dsdn_table *workers = dsdn_table_whole(s, dsdn_TABLE_worker);
     struct consent choice;
     const int rc = client_privacy_choice(a, p, &choice, error);
     *cnt = 0;
@@ -91,14 +87,15 @@ static int price_of_slots(const struct dsdn *a, const struct each_forecast *f, c
 }
 
 int each_budget_limit(struct dsdn *a, const struct each_forecast *f, const struct job *first,
-                      const struct job_bill *bill, uint64_t fee, uint64_t *limit, struct dsdn_error *error)
+                      const struct work_price *price, uint64_t *limit, struct dsdn_error *error)
 {
+    const uint64_t fee = price->fee;
     const uint64_t reads = client_input_read_price(a, f->bytes, first->asks.replicas);
     uint64_t later, compute = dsdn_capped_mul(fee, f->jobs + (f->jobs / 8));
     int rc = files_of_later_job(a, f->image, first, &later, error);
     if (!rc && f->privacy && f->privacy->needs_contract)
         rc = price_of_slots(a, f, first, fee, &compute, error);
-    const uint64_t files = dsdn_capped_add(each_budget_cost(bill, 0), dsdn_capped_mul(later, f->jobs - 1));
+    const uint64_t files = dsdn_capped_add(price->most - fee, dsdn_capped_mul(later, f->jobs - 1));
     *limit = dsdn_capped_add(compute, dsdn_capped_mul(MARGIN, dsdn_capped_add(files, reads)));
     return rc;
 }

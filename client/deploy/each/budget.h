@@ -8,6 +8,7 @@
 
 #include "client/catalog/run.h"
 #include "client/work/privacy.h"
+#include "client/work/series.h"
 
 enum { EACH_SLOTS_MAX = 8 }; /* nodes that one command rents slots from */
 
@@ -18,11 +19,8 @@ struct each_forecast {
     const struct privacy *privacy; /* of that job, after its plan; NULL: it is public */
 };
 
-/* `fee` is as in struct work_series. */
-uint64_t each_budget_cost(const struct job_bill *bill, uint64_t fee);
-
 /* The limit that suffices if every job uses all its time.  Within the call that submits the first. */
 int each_budget_limit(struct dsdn *a, const struct each_forecast *forecast, const struct job *first,
-                      const struct job_bill *bill, uint64_t fee, uint64_t *limit, struct dsdn_error *error);
+                      const struct work_price *price, uint64_t *limit, struct dsdn_error *error);
 
 #endif

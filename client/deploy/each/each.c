@@ -3,6 +3,7 @@
 
 #include "client/deploy/each/identity.h"
 #include "client/folders/address.h"
+#include "client/work/series.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -26,8 +27,7 @@ void each_set_state(struct each_series *e, struct each_job *job, enum each_state
     e->totals.running = e->cnts[EACH_RUNNING] + e->cnts[EACH_HELD];
 }
 
-/* The one with the lowest number; NULL: none. */
-static struct each_job *first_in_state(struct each_series *e, enum each_state state)
+struct each_job *each_first_in_state(struct each_series *e, enum each_state state)
 {
     struct each_job *first = NULL;
     for (struct each_job *job = e->jobs; job < e->jobs + EACH_JOBS_MAX; job++)
@@ -62,13 +62,16 @@ static int open_folder(struct each_series *e, const char *option, struct dsdn_er
 static int open_folders(struct each_series *e, struct dsdn_error *error)
 {
     const struct dsdn_run_options *given = &e->request->program->options;
+    const struct image_run *run = &e->request->program->run;
     int rc = DSDN_OK;
     e->options = *given;
     e->options.store_wanted = true;
     e->local_folders = (const char **)calloc(given->folder_cnt + 1, sizeof *e->local_folders);
-    e->choices = calloc(given->folder_cnt + 1, sizeof *e->choices);
+    e->choices = calloc(run->input_cnt + given->folder_cnt + 1, sizeof *e->choices);
     if (!e->local_folders || !e->choices)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the folders");
+    for (; e->choice_cnt < run->input_cnt; e->choice_cnt++)
+        e->choices[e->choice_cnt] = run->inputs[e->choice_cnt];
     e->options.folders = e->local_folders;
     e->options.folder_cnt = 0;
     for (size_t i = 0; !rc && i < given->folder_cnt; i++) {
@@ -134,7 +137,7 @@ static bool add_job(void *self, const struct each_range *range)
     struct each_series *e = self;
     memcpy(e->planned, range->last, sizeof e->planned);
     if (range->is_finished) return true;
-    struct each_job *job = first_in_state(e, EACH_FREE);
+    struct each_job *job = each_first_in_state(e, EACH_FREE);
     *job = (struct each_job){.range = *range, .number = ++e->job_cnt};
     each_set_state(e, job, EACH_WAITING);
     e->is_planned = e->cnts[EACH_FREE] != 0;
@@ -172,7 +175,7 @@ static int commit(struct each_series *e, struct dsdn_error *error)
 {
     int rc = DSDN_E_EXISTS;
     for (int i = 0; rc == DSDN_E_EXISTS && i < RUN_OUTPUT_TRIES; i++) rc = write_held(e, error);
-    for (struct each_job *job; !rc && (job = first_in_state(e, EACH_HELD));) {
+    for (struct each_job *job; !rc && (job = each_first_in_state(e, EACH_HELD));) {
         dsdn_free_result(job->result);
         job->result = NULL;
         e->totals.finished++;
@@ -214,8 +217,8 @@ static int step(struct each_series *e, bool *is_over, struct dsdn_error *error)
     if (held && (is_due || !may_start)) {
         rc = commit(e, error);
     } else if (may_start) {
-        rc = e->cnts[EACH_WAITING] ? each_start(e, first_in_state(e, EACH_WAITING), error)
-                                   : plan_more(e, error);
+        const bool has_full_round = e->is_planned || e->cnts[EACH_WAITING] >= WORK_GROUP_MAX;
+        rc = has_full_round ? each_start(e, error) : plan_more(e, error);
     } else {
         *is_over = !has_more && !e->cnts[EACH_RUNNING];
         if (*is_over) return DSDN_OK;
@@ -243,7 +246,8 @@ static int run_jobs(struct each_series *e, struct dsdn_error *error)
 static void free_series(struct each_series *e)
 {
     for (uint32_t i = 0; i < EACH_JOBS_MAX; i++) dsdn_free_result(e->jobs[i].result);
-    for (size_t i = 0; i < e->choice_cnt; i++) client_input_close((struct bucket_input *)e->choices[i].input);
+    for (size_t i = e->request->program->run.input_cnt; i < e->choice_cnt; i++)
+        client_input_close((struct bucket_input *)e->choices[i].input);
     client_input_close(e->source);
     free(e->choices);
     free((void *)e->local_folders);
@@ -252,7 +256,7 @@ static void free_series(struct each_series *e)
 
 int each_run(const struct each_request *request, struct each_totals *totals, struct dsdn_error *error)
 {
-    static_assert(EACH_RUNNING_MAX + HELD_MAX + EACH_RUNNING_MAX < EACH_JOBS_MAX,
+    static_assert(WORK_GROUP_MAX - 1 + HELD_MAX + EACH_RUNNING_MAX + EACH_RUNNING_MAX < EACH_JOBS_MAX,
                   "a page has room for a job");
     assert(request->group >= 1 && request->group <= EACH_GROUP_MAX);
     *totals = (struct each_totals){.limit = request->limit};

@@ -63,11 +63,12 @@ static int add_call(struct dsdn_sha256 *sha, const struct dsdn_run_options *o, s
 static void add_input(struct dsdn_sha256 *sha, const struct input_choice *choice)
 {
     const struct bucket_input *input = choice->input;
-    add_count(sha, input->file_cnt);
+    add_count(sha, choice->cnt);
     add_bytes(sha, choice->target, choice->target ? strlen(choice->target) : 0);
-    for (size_t i = 0; i < input->file_cnt; i++) {
-        add_bytes(sha, input->files[i].path, strlen(input->files[i].path));
-        dsdn_sha256_update(sha, input->files[i].version, sizeof input->files[i].version);
+    for (size_t i = 0; i < choice->cnt; i++) {
+        const struct listing_file *file = &input->files[choice->files ? choice->files[i] : choice->first + i];
+        add_bytes(sha, file->path, strlen(file->path));
+        dsdn_sha256_update(sha, file->version, sizeof file->version);
     }
 }
 

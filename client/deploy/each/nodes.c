@@ -29,7 +29,7 @@ struct each_node *each_nodes_add(struct each_nodes *nodes, const struct dsdn *a,
     if (node) return node;
     if (nodes->cnt < EACH_NODES_MAX) node = &nodes->list[nodes->cnt++];
     for (uint32_t i = 0; !node && i < nodes->cnt; i++)
-        if (!nodes->list[i].down_ms && !nodes->list[i].has_slot) node = &nodes->list[i];
+        if (!nodes->list[i].down_ms && !nodes->list[i].depth) node = &nodes->list[i];
     if (!node) return NULL;
     *node = (struct each_node){0};
     memcpy(node->id, id, 32);

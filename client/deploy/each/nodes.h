@@ -13,7 +13,8 @@ enum { EACH_NODES_MAX = 64 };
 struct each_node {
     uint8_t id[32];
     uint64_t down_ms; /* since when it does not answer; 0: it does */
-    bool has_slot;    /* the command has used one */
+    uint32_t depth;   /* how many jobs its slot may have at once; 0: the command has used none */
+    bool has_had_job; /* from an earlier round */
     bool is_too_dear; /* for the limit of the cost */
 };
 

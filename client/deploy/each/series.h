@@ -14,9 +14,11 @@ enum {
     EACH_TRIES = 3,             /* of a job in slots, if its nodes fail */
 };
 
-/*     FREE -> WAITING -> RUNNING -> HELD -> FREE
- *                ^----------'  '-> FREE (it has failed) */
-enum each_state { EACH_FREE, EACH_WAITING, EACH_RUNNING, EACH_HELD };
+/*     FREE -> WAITING -> PLANNED -> RUNNING -> HELD -> FREE
+ *                ^----------'----------'  '-> FREE (it has failed)
+ *
+ * A job is PLANNED only within each_start. */
+enum each_state { EACH_FREE, EACH_WAITING, EACH_PLANNED, EACH_RUNNING, EACH_HELD };
 
 struct each_job {
     enum each_state state;
@@ -25,7 +27,7 @@ struct each_job {
     uint32_t tries;  /* that this command has submitted */
     bool needs_new;  /* no workload that the log has is of use */
 
-    /* From RUNNING on. */
+    /* From PLANNED on. */
     uint8_t workload[32];
     uint8_t slot[32];    /* the node whose slot it is in; zeros: it pays a fee */
     bool is_first_try;   /* no earlier command has tried it */
@@ -43,8 +45,9 @@ struct each_series {
 
     struct dsdn_run_options options; /* with only the local folders */
     const char **local_folders;
-    struct bucket_input *source;  /* of --each; it has only one of the files */
-    struct input_choice *choices; /* the other folders in buckets, and last the inputs of a job */
+    struct bucket_input *source; /* of --each; it has only one of the files */
+    /* The program's own inputs, the other folders in buckets, and last the inputs of a job. */
+    struct input_choice *choices;
     size_t choice_cnt;
     struct each_plan plan;
     char planned[EACH_NAME_CAP]; /* the last input that a job has */
@@ -57,7 +60,8 @@ struct each_series {
     uint32_t first_failures;      /* of jobs that no earlier command has tried */
 
     struct each_nodes nodes;
-    bool uses_all_nodes, told_limit;
+    bool uses_all_nodes, told_limit, has_stored_program;
+    uint32_t overtaken;        /* rounds in a row that another transaction of our key has spoilt */
     uint64_t start_ms;         /* no job is started before then, unless one ends */
     uint64_t moved_ms;         /* when a job last changed its state, or was seen on a node */
     struct dsdn_error blocked; /* why the last job was not started */
@@ -65,13 +69,15 @@ struct each_series {
 };
 
 void each_set_state(struct each_series *e, struct each_job *job, enum each_state state);
+/* The one with the lowest number; NULL: none. */
+struct each_job *each_first_in_state(struct each_series *e, enum each_state state);
 /* How to read a folder of a bucket for this command. */
 struct input_request each_input_request(const struct each_series *e, const char *address);
 
 /* ---- start.c: outside a call ---- */
 
-/* Makes a waiting job RUNNING, or else sets start_ms or `stopped`. */
-int each_start(struct each_series *e, struct each_job *job, struct dsdn_error *error);
+/* One round: makes as many waiting jobs RUNNING as there is room for, or else sets start_ms or `stopped`. */
+int each_start(struct each_series *e, struct dsdn_error *error);
 
 /* ---- collect.c: within a call ---- */
 
