@@ -79,7 +79,7 @@ func TestOperations(t *testing.T) {
 	workload := net.Workload(must(net.Run(ctx, "count.wasm", &RunOptions{Audience: Public, Env: map[string]string{"LANG": "C"}, MaxFee: 1e10, Steps: 1e6})).ID)
 	result, err := workload.Wait(ctx)
 	equal([]any{code(nil, err), result.ExitCode, string(result.Log)}, []any{"INCOMPLETE", 2, "usage: count WORD\n"})
-	equal(must(workload.Status(ctx)).State, "done")
+	equal(must(workload.Status(ctx)).State, "failed")
 	equal(code(net.Run(ctx, "count.wasm", nil)), "USAGE")
 	equal(code(net.Run(ctx, "count.wasm", &RunOptions{Audience: Public, On: []string{"any"}})), "USAGE")
 	local := must(net.Run(ctx, "count.wasm", &RunOptions{Audience: Local, Args: []string{"a"}, Input: []byte("a b")}))

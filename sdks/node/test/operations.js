@@ -46,7 +46,7 @@ assert.equal(await net.delete('view'), 1);
 const workload = net.workload((await net.run('count.wasm', {audience: 'public', env: {LANG: 'C'}, maxFee: 10n ** 10n, steps: 1e6})).id);
 await assert.rejects(workload.wait(), (error) => error.code === 'INCOMPLETE' && `${error.log}`.startsWith('usage'));
 assert.equal((await workload.wait({check: false})).exitCode, 2);
-assert.equal((await workload.status()).state, 'done');
+assert.equal((await workload.status()).state, 'failed');
 await assert.rejects(net.run('count.wasm'), {code: 'USAGE'});
 await assert.rejects(net.run('count.wasm', {audience: 'public', on: ['any']}), {code: 'USAGE'});
 const local = await net.run('count.wasm', {audience: 'local', args: ['a'], input: 'a b'});

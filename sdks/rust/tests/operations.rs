@@ -62,7 +62,7 @@ fn operations() -> dsdn::Result<()> {
     let error = workload.wait().send().unwrap_err();
     assert_eq!((&*error.code, &*error.log), ("INCOMPLETE", &b"usage: count WORD\n"[..]));
     assert_eq!(workload.wait().check(false).send()?.exit_code, Some(2));
-    assert_eq!(workload.status().send()?.state, "done");
+    assert_eq!(workload.status().send()?.state, "failed");
     assert_eq!(net.run("count.wasm").send().unwrap_err().code, "USAGE");
     assert_eq!(net.run("count.wasm").audience(Audience::Public).on(&["any"]).send().unwrap_err().code, "USAGE");
     let local = net.run("count.wasm").audience(Audience::Local).args(&["a"]).input(b"a b").send()?;
