@@ -9,6 +9,7 @@
 
 #include "client/deploy/project.h"
 #include "client/deploy/service/service.h"
+#include "client/folders/address.h"
 #include "client/local.h"
 #include "client/work/job.h"
 #include "client/work/workloads.h"
@@ -16,6 +17,7 @@
 #include "sinks/files/output.h"
 #include "views/tokens.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -224,8 +226,12 @@ int check_run_options(const struct options *o, uint64_t *fee, struct dsdn_error 
 }
 
 /* A file may still be an image's manifest, and a private run puts it into an image.  The other options are refused when it is loaded. */
-static int refuse_options_of_scripts(const struct options *o, struct dsdn_error *error)
+static int refuse_options_of_scripts(const struct options *o, const char *program, struct dsdn_error *error)
 {
+    /* It may be a mistyped folder, and then the options are right. */
+    const bool is_path = !names_stdin(program) && !folder_is_address(program);
+    if (is_path && (has_image_options(o) || o->each.address) && access(program, F_OK) != 0)
+        return dsdn_fail_errno(error, errno, "opening %.200s", program);
     if (o->local) return refuse_image_options(error);
     return refuse_unused(o->is_private ? "--requirements --base --fast --exact" : "--requirements --base", "scripts and images", error);
 }
@@ -260,7 +266,7 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     if (!rc) rc = check_run_options(o, &run.max_fee, error);
     if (!rc) rc = check_program_stays(o, run.program, error);
     if (!rc) warn_of_unread_input(o, run.program);
-    if (!rc && is_runnable_file(run.program)) rc = refuse_options_of_scripts(o, error);
+    if (!rc && is_runnable_file(run.program)) rc = refuse_options_of_scripts(o, run.program, error);
     if (!rc && own.repeat && output_is_bucket(o)) rc = dsdn_fail(error, DSDN_E_USAGE, "--repeat only checks a run, and writes to no bucket");
     if (!rc && o->local) rc = check_bucket_output(o, NULL, error);
     if (rc || own.repeat || o->local) return rc ? rc : run_here(o, &run, error);

@@ -119,8 +119,8 @@ static int check_complete(const struct project *p, struct dsdn_error *error)
     if (!*p->recipe.line)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "it is not clear how to start this %s project; add a line such as `command: %s` to " INTENT_FILE,
-            p->recipe.kind,
+            "it is not clear how to start this %s project; %sadd a line such as `command: %s` to " INTENT_FILE,
+            p->recipe.kind, recipe_is(&p->recipe, "python") ? "name its script main.py, or " : "",
             recipe_is(&p->recipe, "node") ? "node server.js"
             : recipe_is(&p->recipe, "go") ? "bin/server"
                                           : "python3 server.py");

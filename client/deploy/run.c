@@ -3,7 +3,9 @@
 
 #include "client/deploy/size.h"
 #include "client/deploy/tool.h"
+#include "client/folders/address.h"
 #include "client/images/project.h"
+#include "client/work/audience.h"
 #include "client/work/privacy.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
@@ -307,6 +309,24 @@ static int try_module(const struct program *p, struct dsdn_result **crash, struc
     return DSDN_OK;
 }
 
+/* The submission checks this too, but only after an upload that cannot be taken back. */
+static int check_public_inputs(const struct program *p, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < p->options.folder_cnt; i++) {
+        char address[INPUT_ADDRESS_CAP] = "";
+        const struct input_request request = {.address = address, .space = p->run.space, .audience = INPUT_LOCAL, .most = 1};
+        struct bucket_input *input = NULL;
+        const char *target;
+        if (!folder_is_address(p->options.folders[i])) continue;
+        rc = client_input_split(p->options.folders[i], address, &target, error);
+        if (!rc) rc = client_input_open(p->source.client, &request, &input, error);
+        if (!rc) rc = client_audience_may_read(&p->options, input->name, input->is_private, error);
+        client_input_close(input);
+    }
+    return rc;
+}
+
 int deploy_prepare_run(struct first_run *first, struct dsdn *client, const struct deploy_options *options, struct project *project,
                        struct deployment *d, struct deploy_run *run, struct dsdn_error *error)
 {
@@ -318,6 +338,7 @@ int deploy_prepare_run(struct first_run *first, struct dsdn *client, const struc
         const struct source *file = project->files[i].source;
         first->has_large_data |= file && !project_is_input(file->name) && local_project_is_large_data(file->name, file->size);
     }
+    if (!rc && p->options.is_public) rc = check_public_inputs(p, error);
     if (!rc && d->is_image) rc = inherit_size(client, options, d, error);
     if (rc || first->request.is_local) return rc;
     if (d->is_image)

@@ -86,7 +86,7 @@ int client_job_limit_image(struct job *j, enum dsdn_image_preference mode, struc
     if (o->reserve_mb) return client_job_refuse_unused("--reserve", "WebAssembly", error);
     if (exact) return limit_exact(j, error);
     const char *unused = o->steps ? "--steps" : o->seed ? "--seed" : o->start_s ? "--time" : NULL;
-    return unused ? client_job_refuse_unused(unused, "exact runs", error) : DSDN_OK;
+    return unused ? client_job_refuse_unused(unused, "exact runs, which --exact selects", error) : DSDN_OK;
 }
 
 /* ---- layers ---- */

@@ -13,7 +13,10 @@ static const char *advice_for(struct dsdn_view log)
 {
     enum { TAIL = 300 };
     static const char no_files[] = "; a run sees none of your files unless you pass them: `dsdn run FOLDER` runs a project with its files, and `--dir DIR::/app` puts those of DIR beside a script";
+    static const char no_data[] = "; a run has /data only with `-o dsdn://BUCKET` or `--data DIR`";
     static const char *const advice[][2] = {
+        {"No such file or directory: '/data/", no_data},
+        {"path: '/data/", no_data},
         {"\nModuleNotFoundError", "; list the package in requirements.txt beside the script, or pass --requirements"},
         {"MemoryError", "; raise --memory"},
         {"\nFileNotFoundError", no_files},

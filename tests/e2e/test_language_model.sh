@@ -11,7 +11,8 @@ model=HuggingFaceTB/SmolLM2-135M-Instruct question="What is the capital of Franc
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/dsdn-tests/model
 with_packages() { PYTHONPATH=$cache/packages python3 "$@"; }
 [ -d "$cache/packages" ] || python3 -m pip install --quiet --target "$cache/packages" openai huggingface_hub || exit 1
-[ -e "$cache/weights/model.safetensors" ] || with_packages -c 'import sys, huggingface_hub as hub
+# Python refuses a socket's timeout of more than 24 days, which the settings for a mirror may ask for.
+[ -e "$cache/weights/model.safetensors" ] || HF_HUB_ETAG_TIMEOUT=600 with_packages -c 'import sys, huggingface_hub as hub
 hub.snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["config.json", "tokenizer*", "model.safetensors"])' $model "$cache/weights" || exit 1
 start_image_network "$1"
 

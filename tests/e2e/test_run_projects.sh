@@ -97,6 +97,16 @@ says y.txt results/y.txt/stdout
 ends 0 "${each[@]}" --on "$node" -- job
 holds '.details.finished_before == 2'
 
+echo "== a refusal publishes nothing"
+mkdir reader
+echo 'type: batch' >reader/dsdn.yaml
+echo 'open("/data/answer", "w") # marker-51c0de' >reader/main.py
+refuses 1 "the bucket texts is private" dsdn deploy reader --fast --public --dir dsdn://texts -o dsdn://results
+refuses 2 "no deployment" dsdn exec reader
+nowhere "a refused project was uploaded" "marker-51c0de" -- "$dev"/node-*/chunks
+refuses 6 "a run has /data only with" dsdn run reader --local
+refuses 2 "opening raeder" dsdn run raeder --fast --private
+
 echo "== a crash"
 mkdir crash
 printf '%s\n' 'type: ai' 'visibility: public' >crash/dsdn.yaml

@@ -1,6 +1,8 @@
 #include "client/deploy/each/budget.h"
 
+#include "client/money/rent.h"
 #include "client/work/layer_reads.h"
+#include "client/work/work_account.h"
 #include "roles/amount.h"
 #include "roles/book/queries.h"
 #include "roles/dsdn.h"
@@ -34,6 +36,16 @@ static int files_of_later_job(struct dsdn *a, const struct local_image *program,
     const int rc = client_job_bill(&later, a, &bill, error);
     *cost = dsdn_capped_add(bill.files, bill.funding.prepaid);
     return rc;
+}
+
+/* Any job may find the work account's lease short, and then pays a day ahead for all that it holds. */
+static uint64_t rent_of_a_day(const struct dsdn *a)
+{
+    struct dsdn_lease_now lease;
+    uint8_t account[32];
+    if (!client_work_account(a, account)) return 0;
+    const struct dsdn_rent_view view = client_rent_view(a, account);
+    return dsdn_rent_foresee(&view, &lease) ? dsdn_rent_forecast(&view, lease.bytes, DSDN_DAY_MS / 1000) : 0;
 }
 
 /* The highest price for an hour that the first job's node asks, or has got from us. */
@@ -96,6 +108,7 @@ int each_budget_limit(struct dsdn *a, const struct each_forecast *f, const struc
     if (!rc && f->privacy && f->privacy->needs_contract)
         rc = price_of_slots(a, f, first, fee, &compute, error);
     const uint64_t files = dsdn_capped_add(price->most - fee, dsdn_capped_mul(later, f->jobs - 1));
-    *limit = dsdn_capped_add(compute, dsdn_capped_mul(MARGIN, dsdn_capped_add(files, reads)));
+    const uint64_t storage = dsdn_capped_add(dsdn_capped_add(files, rent_of_a_day(a)), reads);
+    *limit = dsdn_capped_add(compute, dsdn_capped_mul(MARGIN, storage));
     return rc;
 }
