@@ -62,7 +62,7 @@ if can_run "the page" browser; then
     mv out seen
     # The page has shown what the programs say.
     ends 0 dsdn status "$(sed -n 's/^workload //p' seen)" --json
-    holds '.details.state == "done"'
+    holds '.details.state == "failed" and .details.reason == "the program returned 7"'
     if read -r _ root batches < <(grep ^root seen); then
         ends 0 dsdn-replay --verify "$dev/coordinator/log" --require authorised --to "seq:$((batches - 1))" --expect-root "$root"
     else
