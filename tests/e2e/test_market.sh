@@ -108,7 +108,7 @@ if file_has "cannot sandbox" node.log; then
     echo "[  SKIPPED ] a challenge: this machine cannot sandbox programs"
 else
     echo 'int main(void) { return 0; }' | cc -xc -static -s -o tool - || fail "compiling"
-    await has '.succeeded' run tool --auction --fee 1 --memory 64 --copies 1 || fail "the program does not run by auction: $(cat out err)"
+    await has '.succeeded' run --public tool --auction --fee 1 --memory 64 --copies 1 || fail "the program does not run by auction: $(cat out err)"
     holds '.amount == "10000000000" and .transaction.status == "applied"' market challenge "$(detail workload.id)" --yes
     holds 'any(.list[]; .stage == "disputed")' market auctions
 fi
