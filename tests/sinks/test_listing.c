@@ -258,6 +258,13 @@ static void pin_and_choose(struct side *s, unsigned cnt)
     write_listing(s);
 }
 
+static uint32_t pins_in_force(struct side *s)
+{
+    struct bucket_pins pins;
+    RIG_OK(bucket_pins_read(s->bucket, NULL, &pins, &rig.error));
+    return pins.cnt;
+}
+
 static void a_pin_outlasts_a_purge_until_its_end(void **unused)
 {
     struct side *s = start_small(0);
@@ -276,8 +283,10 @@ static void a_pin_outlasts_a_purge_until_its_end(void **unused)
     keep_up(s, UPKEEP_PURGE);
     keep_up(s, UPKEEP_COMPACT);
     expect_files();
+    assert_int_equal(pins_in_force(s), 1);
 
     pass_time(5 * DAY_MS);
+    assert_int_equal(pins_in_force(s), 0); /* although it is not deleted yet */
     keep_up(s, UPKEEP_PURGE);
     assert_int_equal(expect_model().snapshots, 0);
     assert_int_equal(fetch(true, &root), DSDN_E_NOT_FOUND);
