@@ -3,6 +3,7 @@
 #include "client/work/audience.h"
 #include "client/work/run_secrets.h"
 #include "client/work/job.h"
+#include "client/work/job_module.h"
 #include "client/work/layer_reads.h"
 #include "client/work/series.h"
 #include "client/work/work_records.h"
@@ -468,7 +469,7 @@ static int prepare_image(struct running *r, struct dsdn_error *error)
 /* Nodes would only repeat the crash, for a fee. */
 static int refuse_crash(struct running *r, const struct dsdn *a, struct dsdn_error *error)
 {
-    const int rc = client_job_run(&r->job, r->terms.crash, error);
+    const int rc = client_job_run_module(&r->job, r->terms.crash, error);
     if (rc) return rc;
     agent_warn(a, "%s", TR(a, "The program crashed in a trial on this machine, so nothing was sent or paid; --force submits it anyway."));
     return client_fail(error, &(*r->terms.crash)->failure);

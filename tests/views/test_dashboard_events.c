@@ -301,7 +301,7 @@ static void workloads_are_found_in_either_case(void **unused)
     (void)snprintf(id, sizeof id, "%02X%02X%02X%02X", key[0], key[1], key[2], key[3]);
     assert_non_null(strpbrk(id, "ABCDEF"));
     json_has(ask(QUESTION_COMPUTING, NULL, NEWEST, id), "{'workloads':{'count':1}}");
-    json_has(ask(QUESTION_COMPUTING, NULL, NEWEST, "Done"), "{'workloads':{'count':1}}");
+    json_has(ask(QUESTION_COMPUTING, NULL, NEWEST, "Ended"), "{'workloads':{'count':1}}");
     json_has(ask(QUESTION_COMPUTING, NULL, NEWEST, "Final"), "{'workloads':{'count':1}}");
     json_has(ask(QUESTION_COMPUTING, NULL, 2, "Running"), "{'workloads':{'count':1}}");
     assert_true(wanted_node(&(struct dsdn_row_node){TEXT(label, "North Rack")}, "TH ra"));
