@@ -24,6 +24,7 @@ int audit_doctor(const struct audit_options *options, struct dsdn_error *error);
 int audit_inspect(const struct audit_options *options, struct dsdn_error *error);
 int audit_query(const struct audit_options *options, struct dsdn_error *error);
 int audit_why(const struct audit_options *options, struct dsdn_error *error);
+int audit_invoice(const struct audit_options *options, struct dsdn_error *error);   /* `key` is --account */
 int audit_statement(const struct audit_options *options, struct dsdn_error *error); /* `key` is --account */
 int audit_answer(const struct audit_options *options, struct dsdn_error *error);
 int audit_prove(const struct audit_options *options, struct dsdn_error *error);

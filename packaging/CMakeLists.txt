@@ -57,10 +57,11 @@ if(DSDN_PROGRAMS)
   install(DIRECTORY closed-network containers DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY haproxy DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   # The playbook, and the script that rehearses its page.  That has a copy of the page, because some systems leave out share/doc.
-  install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
+  install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN __pycache__ EXCLUDE)
   install(PROGRAMS ${root}/scripts/launch-check ${root}/scripts/live-test DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(FILES ${root}/scripts/launch-trial.sh ${root}/tests/support/tcp_proxy.py ${root}/docs/guide/pilot.md
           DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
+  install(PROGRAMS ${root}/scripts/light-node.py DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs) # of dsdn-celestia.service
   install(PROGRAMS ${root}/scripts/run-mainnet.sh ${root}/scripts/estimate-rewards.py ${root}/scripts/pilot-report.py
           DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(FILES ${root}/scripts/replay_json.py DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)

@@ -1,25 +1,24 @@
 #!/usr/bin/env python3
 """Verifies a log, and judges from it whether a network has met the targets of its pilot phase.
 
-The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/reference/pilot-checklist.md.
+The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/reference/pilot-report.md.
 """
 
 from __future__ import annotations
 
 import argparse
-import hashlib
 import json
 import re
 import sys
-from collections import defaultdict
+from collections.abc import Iterable
 from dataclasses import asdict, astuple, dataclass
+from decimal import Decimal
 from typing import Any
 
 sys.dont_write_bytecode = True  # the folder may belong to a package
-from replay_json import objects, rows  # noqa: E402
+from replay_json import objects  # noqa: E402
 
 GB = 10**9
-WORKLOAD_TAG = b"dsdn/workload/2"
 
 @dataclass
 class Usage:
@@ -32,40 +31,43 @@ class Usage:
 def total(usages: list[Usage]) -> Usage:
     return Usage(*map(sum, zip(*map(astuple, usages))))
 
-def count_storage(accounts: dict[str, Usage], source: str, options: list[str]) -> None:
-    """Counts each chunk that has a live replica once, and no parity pieces."""
-    owners = {o["object"]: (o["owner"], o["enc"]) for o in rows(source, "object", *options) if not o["deleted"]}
-    for chunk in rows(source, "chunk", *options):
-        parity = 0 < chunk["ec_k"] <= chunk["ec_row"]
-        if chunk["object"] in owners and chunk["live_cnt"] and not chunk["deleted"] and not parity:
-            owner, encrypted = owners[chunk["object"]]
-            accounts[owner].stored_bytes += chunk["size"]
-            accounts[owner].encrypted_bytes += chunk["size"] if encrypted else 0
+def usage_of(invoice: dict[str, Any]) -> Usage:
+    """Leaves out its parts, because each has an invoice of its own."""
+    runs = [run for run in invoice["runs"] if run["results"]]
+    return Usage(
+        stored_bytes=sum(bucket["data_bytes"] for bucket in invoice["buckets"]),
+        encrypted_bytes=sum(bucket["encrypted_bytes"] for bucket in invoice["buckets"]),
+        workloads=len(runs),
+        cycles=sum(int(run["steps"]) for run in runs),
+        compute_ms=sum(int(Decimal(run["quantity"]) * 1000) for run in runs),
+    )
 
-def count_compute(accounts: dict[str, Usage], source: str, options: list[str]) -> None:
-    """Reads events, because the state forgets old workloads. One that several nodes ran counts once."""
-    submitters: dict[str, str] = {}
-    wanted = "outcome == OK && (type == WorkloadSubmitted || type == UsageProofSubmitted)"
-    for event in objects("inspect", source, "--where", wanted, "--format", "ndjson", *options):
-        payload = event["payload"]
-        if event["type"] == "WorkloadSubmitted":
-            tagged = bytes([len(WORKLOAD_TAG)]) + WORKLOAD_TAG + bytes.fromhex(event["author"] + payload["workload"])
-            submitters[hashlib.sha256(tagged).hexdigest()] = event["author"]
-        elif submitter := submitters.pop(payload["workload"], None):
-            usage = accounts[submitter]
-            usage.workloads += 1
-            usage.cycles += int(payload["cycles"])
-            usage.compute_ms += int(payload["period_end"]) - int(payload["period_start"])
+def share_out(invoices: Iterable[dict[str, Any]], pilots: list[tuple[str, list[str]]]) -> dict[str, Usage]:
+    """Counts each key once: for the pilot that lists it, or else for the first account that has paid for it."""
+    names = {key: name for name, keys in pilots for key in keys}
+    usages: dict[str, Usage] = {}
+    payers: dict[str, str] = {}
+    temporary: set[str] = set()
+    for invoice in invoices:
+        usages[invoice["owner"]] = usage_of(invoice)
+        for part in invoice["parts"]:
+            if part["label"] == "workloads":
+                temporary.add(part["owner"])
+            elif not pilots or invoice["owner"] in names:
+                payers.setdefault(part["owner"], invoice["owner"])
+    shares: dict[str, list[Usage]] = {name: [] for name, _ in pilots}
+    for key, usage in usages.items():
+        user = names.get(key) or names.get(payers.get(key, key)) if pilots else payers.get(key, key)
+        if user and usage != Usage() and (key in names or key not in temporary):
+            shares.setdefault(user, []).append(usage)
+    return {name: total(shares[name]) for name in (shares if pilots else sorted(shares))}
 
 def judge(arguments: argparse.Namespace) -> dict[str, Any]:
     options = ["--genesis", arguments.genesis] if arguments.genesis else []
     options += ["--require", arguments.require] if arguments.require else []
     (verified,) = objects("--verify", arguments.source, "--json", *options)
     last = f"seq:{verified['last_seq']}"  # the log may grow meanwhile
-    accounts: dict[str, Usage] = defaultdict(Usage)
-    count_storage(accounts, arguments.source, [*options, "--at", last])
-    count_compute(accounts, arguments.source, [*options, "--to", last])
-    users = {name: total([accounts[key] for key in keys]) for name, keys in arguments.pilot} or dict(sorted(accounts.items()))
+    users = share_out(objects("invoice", arguments.source, "--to", last, "--json", *options), arguments.pilot)
     active = [u for u in users.values() if u.stored_bytes and u.workloads]
     large = [u for u in active if u.encrypted_bytes >= arguments.gb * GB]
     minutes = sum(u.compute_ms for u in active) / 60000

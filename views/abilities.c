@@ -48,6 +48,7 @@ static unsigned prevented_by(const char *code, bool in_fallback)
                  {"JAILED", 0}, /* the log shows these two */
                  {"NO_MEMBER", 0},
                  {"NOT_REGISTERED", 0}, /* a member keeps its duties until the next committee */
+                 {"NO_ADDRESS", 0},     /* it works over the links that it dials */
                  {"NO_SEAT", BATCHES},
                  {"NO_AUTHORITY", BATCHES},
                  {"LOCKED", BATCHES},

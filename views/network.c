@@ -85,6 +85,7 @@ static void add_node(struct network_view *v, const struct dsdn_state *s, uint32_
     m->is_new = n->status == DSDN_NODE_ACTIVE && n->unplaced == DSDN_UNPLACED_WAITING;
     m->capacity_bytes = (uint64_t)n->capacity_gb << 30;
     m->used_bytes = n->used_bytes;
+    memcpy(m->operator, n->operator, 32);
     if (n->last_seen_ms) m->contact_s = dsdn_capped_sub(now_ms, n->last_seen_ms) / 1000;
     (void)report_name(n->address, n->address_len, m->address);
     (void)report_name(n->label, n->label_len, m->label);

@@ -32,6 +32,7 @@ struct network_member {
 
     char zone[REPORT_NAME_LEN], label[REPORT_NAME_LEN]; /* of a node */
     const char *status;
+    uint8_t operator[32];
     bool is_new; /* it waits for its position on the ring */
     uint64_t capacity_bytes, used_bytes, room_bytes, wanted;
     uint64_t only_copies; /* chunks that cannot be read without it */

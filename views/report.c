@@ -19,6 +19,7 @@ void report_open_list(const struct report *r, const char *key)
 void report_line(const struct report *r, const char *format, ...)
 {
     va_list args;
+    if (!r->out) return;
     va_start(args, format);
     (void)vfprintf(r->out, format, args);
     va_end(args);

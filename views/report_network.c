@@ -68,6 +68,7 @@ static void put_member(struct dsdn_text *t, const struct network_member *m)
         put_text(t, "status", m->status);
         put_text(t, "zone", m->zone);
         put_text(t, "label", m->label);
+        dsdn_text_member_hex(t, "operator", m->operator, 32);
         put_figure(t, "capacity_bytes", m->capacity_bytes);
         put_figure(t, "used_bytes", m->used_bytes);
         put_figure(t, "room_bytes", m->room_bytes);

@@ -113,6 +113,10 @@ int64_t discovery_score(const struct discovery *d, const struct book_entry *e);
 const struct peer_record *discovery_record(const struct discovery *d);
 /* discovery_set_routes puts what reach.h has found into our record.  outer_port: of a port mapping that works; 0: none. */
 void discovery_set_routes(struct discovery *d, uint16_t outer_port, const struct peer_relay *relays, uint32_t relay_cnt);
+/* discovery_set_reached: peers have dialled us back at this address.  It then enters the record whatever our name resolves to. */
+void discovery_set_reached(struct discovery *d, const struct ip_port *address);
+/* Why the record has no address that our most distant peers can use; static text.  NULL: it has one, or there is no peer yet. */
+const char *discovery_why_hidden(const struct discovery *d);
 const struct discovery_counters *discovery_counters(const struct discovery *d);
 
 #endif

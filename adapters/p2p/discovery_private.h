@@ -94,6 +94,7 @@ struct discovery {
 
     struct peer_record own;
     struct ip_port observed[OWN_KINDS];
+    struct ip_port reached[OWN_KINDS]; /* where peers last connected when they were asked to */
     uint16_t outer_port; /* of the public IPv4 address; 0: the one that we listen on */
     struct source *own_name; /* NULL: none was given */
 

@@ -66,7 +66,8 @@ const struct cli_command receipt_command = {
     .usage = "receipt WORKLOAD [-o FILE]\n"
              "receipt verify FILE",
     .doc = "Gets a workload's receipt with one coordinator's signature, without waiting for the committee.  `verify` checks such a receipt\n"
-           "against the log, and says whether it has been upgraded to a threshold signature, challenged or paid.",
+           "against the log, and says whether it has been upgraded to a threshold signature, challenged or paid.\n"
+           "For a run in a rented slot, the receipt is what the log says about the run, and both commands explain the contract.",
     .options = {output_option, NETWORK_OPTIONS},
     .scopes = receipt_scopes,
     .run = command_receipt,

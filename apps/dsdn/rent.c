@@ -13,6 +13,7 @@
 #include "client/work/work_account.h"
 #include "sinks/files/renewal.h"
 #include "views/account.h"
+#include "views/statement.h"
 #include "views/tokens.h"
 
 /* Options that only this file reads. */
@@ -39,25 +40,29 @@ void print_rent_warnings(const struct session *s)
     services_warn(s->client);
 }
 
-/* Of the account, its spaces and its services. */
+/* Of the account, its spaces, its services and the files of its workloads. */
 struct holdings {
     struct dsdn_funds funds;
-    uint64_t deposits, bytes, locked_bytes, services_per_month, empty_ms;
+    struct statement_position stored; /* as at the end of an invoice */
+    uint64_t services_per_month, empty_ms;
 };
+
+static void add_lease(const struct session *s, const uint8_t owner[32], struct statement_position *stored)
+{
+    const struct dsdn_state *state = session_state(s);
+    const uint32_t row = dsdn_lease_find(state, owner);
+    if (row != DSDN_NO_ROW) statement_position_add(stored, state, dsdn_lease_at(state, row), agent_now(s->client));
+}
 
 static struct holdings read_holdings(const struct session *s)
 {
     struct forecast f;
     client_forecast_open(&f, s->client, s->owner, false);
     struct holdings sum = {.funds = client_funds_by(s->client, &f), .services_per_month = f.services_per_month, .empty_ms = f.empty_ms};
-    for (size_t i = 0; i < f.pool.member_cnt; i++) {
-        uint32_t row = dsdn_lease_find(session_state(s), f.pool.members[i].owner);
-        if (row == DSDN_NO_ROW || !client_funds_include(s->client, &f, f.pool.members[i].owner)) continue;
-        const struct dsdn_row_lease *lease = dsdn_lease_at(session_state(s), row);
-        sum.deposits += lease->deposits;
-        sum.bytes += lease->bytes;
-        sum.locked_bytes += lease->locked;
-    }
+    uint8_t work[32];
+    for (size_t i = 0; i < f.pool.member_cnt; i++)
+        if (client_funds_include(s->client, &f, f.pool.members[i].owner)) add_lease(s, f.pool.members[i].owner, &sum.stored);
+    if (client_work_account(s->client, work) && !dsdn_rent_member(&f.pool, work)) add_lease(s, work, &sum.stored);
     forecast_close(&f);
     return sum;
 }
@@ -66,7 +71,7 @@ static struct holdings read_holdings(const struct session *s)
 static void tell_rent_after_locks(const struct session *s, const struct holdings *sum)
 {
     char tokens[CLI_TOKENS_LEN];
-    uint64_t rent = sum->locked_bytes ? dsdn_rent_cost(session_state(s), sum->locked_bytes, 30 * 86400) : 0;
+    uint64_t rent = dsdn_rent_cost(session_state(s), sum->stored.locked_bytes, 30 * 86400);
     if (rent)
         agent_info(s->client,
                    spoken("when its locks end, your locked data costs %s tokens in 30 days; the date allows for that"),
@@ -118,7 +123,7 @@ void print_funds(const struct session *s, bool as_notice)
     if (!shows_funds(s)) return;
     const struct holdings sum = read_holdings(s);
     const struct dsdn_funds funds = sum.funds;
-    const uint64_t deposits = sum.deposits, rent = dsdn_rent_cost(session_state(s), sum.bytes, 30 * 86400);
+    const uint64_t deposits = sum.stored.deposits, rent = statement_next_month(&sum.stored, dsdn_storage_price(session_state(s)));
     const uint64_t services = sum.services_per_month;
     bool ends = funds.deletion_ms != UINT64_MAX;
     struct dsdn_text *t = answer_details();

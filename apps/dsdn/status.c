@@ -15,6 +15,7 @@
 #include "roles/storage/chunk.h"
 #include "sinks/files/outlook.h"
 #include "views/report_placement.h"
+#include "views/slot_run.h"
 
 struct printing {
     struct dsdn_file_status status;
@@ -264,13 +265,17 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     rc = is_node ? DSDN_OK : client_workloads_receipt(s->client, what, id, error);
     if (rc && (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id))) return rc;
     if ((rc = print_health(s, id, error))) return rc;
+    if (report_slot(session_report(s), id)) {
+        answer_subject(slot_run_is(session_state(s), id) ? "workload" : "contract", id);
+        return DSDN_OK;
+    }
     if (report_money(session_report(s), id)) {
         const struct dsdn_state *state = session_state(s);
         answer_subject(dsdn_receipt_find(state, id) != DSDN_NO_ROW ? "receipt" : dsdn_node_find(state, id) != DSDN_NO_ROW ? "node" : "lease", id);
         return DSDN_OK;
     }
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "no object, workload, receipt, node or owner has this ID; for an expired receipt, use `dsdn-replay why --table receipt`");
+                     "no object, workload, receipt, contract, node or owner has this ID; for an expired receipt, use `dsdn-replay why --table receipt`");
 }
 
 static int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -316,10 +321,10 @@ const struct cli_command why_command = {
     .least = 1,
     .most = 2,
     .usage = "why dsdn://BUCKET[/KEY]|OBJECT [NODE]\n"
-             "why WORKLOAD|RECEIPT|NODE|OWNER",
+             "why WORKLOAD|RECEIPT|CONTRACT|NODE|OWNER",
     .doc = "Explains why each node stores, fetches or drops its copy of a file, and which node gets a missing copy.  With NODE, a prefix\n"
            "of its ID, it also prints the command that shows the underlying events with proofs.\n"
-           "For a workload or a receipt it shows the work, the signatures and the payment; for a node, its earnings; for an owner, the rent.",
+           "For a workload, receipt or contract it shows the work, the signatures and the payment; for a node, its earnings; for an owner, the rent.",
     .options = {owner_option, space_option, NETWORK_OPTIONS},
     .scopes = address_scopes,
     .run = command_why,

@@ -2,22 +2,22 @@
 #include "apps/dsdn/session.h"
 
 #include "apps/cli/confirm.h"
-#include "client/buckets/spaces.h"
 #include "client/light.h"
-#include "client/servers.h"
+#include "client/wallet/invoice_names.h"
 #include "client/wallet/wallet.h"
-#include "client/work/work_account.h"
 #include "log/text/date.h"
 #include "views/address.h"
 #include "views/tokens.h"
 #include "views/wallet.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* Options that only this file reads. */
 static struct {
     bool withdraw, csv;
     const char *reference, *memo, *website, *description, *from, *to;
+    struct cli_list with;
 } own;
 
 /* ---- commands that sign ---- */
@@ -113,45 +113,34 @@ static int command_validators(void *options, const struct cli_arguments *argumen
     return session_close(&s, rc);
 }
 
-static void name_space_invoice(void *self, uint32_t number, const uint8_t key[32])
-{
-    const struct dsdn *a = self;
-    char address[ADDRESS_TEXT_LEN];
-    fflush(stdout);
-    agent_info(a, spoken("the storage tiers of space %u are on its own invoice: --owner %s"), number, address_text(key, address));
-}
-
-struct own_keys {
-    const struct dsdn *client;
-    struct statement *invoice;
-};
-
-static void add_space_part(void *self, uint32_t number, const uint8_t key[32])
-{
-    const struct own_keys *k = self;
-    struct enrolled_server server;
-    char label[REPORT_NAME_LEN];
-    if (client_server_at(k->client, &k->client->key, number, &server))
-        (void)snprintf(label, sizeof label, "server %s", server.name);
-    else
-        (void)snprintf(label, sizeof label, "space %u", number);
-    (void)statement_add_part(k->invoice, key, label); /* the invoice notes a failure */
-}
-
-/* The log links these keys to the account only while their leases renew from it. */
-static void add_own_parts(const struct dsdn *a, struct statement *invoice)
-{
-    uint8_t key[32];
-    client_spaces_of(a, &a->key, add_space_part, &(struct own_keys){a, invoice});
-    if (client_work_account(a, key)) (void)statement_add_part(invoice, key, "workloads"); /* likewise */
-}
-
 /* Scripts give one invoice's --to as the next one's --from. */
 static void warn_of_excluded_day(const char *to)
 {
     struct text_date end;
     if (to && text_date(to, &end) && !end.has_time && !end.is_offset_day)
         answer_warn(spoken("warning: --to %s leaves out that day; to include it, write %.10s+00:00"), to, to);
+}
+
+static int add_named_parts(struct statement *m, struct dsdn_error *error)
+{
+    uint8_t key[32];
+    for (uint32_t i = 0; i < own.with.cnt; i++) {
+        int rc = address_parse("--with", own.with.items[i], key, error);
+        if (rc) return rc;
+        (void)statement_add_part(m, key, ""); /* the invoice notes a failure */
+    }
+    return DSDN_OK;
+}
+
+/* An idle network has a batch only now and then, and a period that has just ended is whole only after the next one. */
+static int await_end(struct session *s, uint64_t end_ms, struct dsdn_error *error)
+{
+    enum { RECENT_MS = 600000, WAIT_MS = 60000, TURN_MS = 100 };
+    const uint64_t now_ms = clock_time(), last_tick = clock_ticks() + MIN(s->client->timeout_ms, WAIT_MS);
+    int rc = DSDN_OK;
+    if (end_ms > now_ms || end_ms + RECENT_MS < now_ms) return DSDN_OK;
+    while (!rc && dsdn_head(session_state(s))->time_ms < end_ms && clock_ticks() < last_tick) rc = agent_turn(s->client, TURN_MS, error);
+    return rc;
 }
 
 static int tell_month(const struct options *o, enum statement_type type, const char *month, struct dsdn_error *error)
@@ -163,16 +152,18 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     uint64_t now_ms = rc ? 0 : dsdn_head(session_state(&s))->time_ms;
     if (!rc) rc = own.from ? statement_period(&m, own.from, own.to, now_ms, error) : statement_month(&m, month, now_ms, error);
     if (!rc) warn_of_excluded_day(own.to);
+    if (!rc) rc = await_end(&s, m.end_ms, error);
     if (!rc) rc = wallet_log_open(s.client, &log, error);
     if (rc) return session_close(&s, rc);
     const struct report r = session_account(&s);
     memcpy(m.owner, r.user, 32);
     const bool is_own_invoice = type == STATEMENT_INVOICE && dsdn_equal32(s.owner, dsdn_public_key(s.client));
-    if (is_own_invoice) add_own_parts(s.client, &m);
-    rc = wallet_statement(&log, &m, error);
+    rc = add_named_parts(&m, error);
+    if (!rc) rc = wallet_statement(&log, &m, error);
+    if (!rc && is_own_invoice) rc = wallet_name_parts(s.client, &m, error);
     if (!rc && own.csv) rc = statement_write_csv(&m, stdout, error);
     if (!rc && (!own.csv || o->json)) report_statement(&r, &m);
-    if (!rc && is_own_invoice) client_spaces_each(s.client, name_space_invoice, s.client);
+    if (!rc && is_own_invoice) wallet_point_to_spaces(s.client, &m);
     statement_free(&m);
     return session_close(&s, rc);
 }
@@ -258,6 +249,8 @@ static const struct cli_option csv_option[] = {
 static const struct cli_option period_options[] = {
     {"from", 0, CLI_TEXT, "TIME", CLI_OWN(own, from), .doc = "in place of a month: the start of the period, in UTC"},
     {"to", 0, CLI_TEXT, "TIME", CLI_OWN(own, to), .doc = "the end of the period, which is not included (default: the newest batch)"},
+    {"with", 0, CLI_LIST, "ADDRESS", CLI_OWN(own, with),
+     .doc = "add a key that the log does not tie to the account, such as a space whose rent does not renew; may be repeated"},
     {.name = NULL}};
 
 static const struct cli_scope delegations_scopes[] = {
@@ -404,8 +397,9 @@ const struct cli_command bump_command = {
 const struct cli_command invoice_command = {
     .name = "invoice",
     .most = 1,
-    .usage = "invoice [YYYY-MM | --from TIME [--to TIME]] [--owner ADDRESS] [--csv]",
-    .doc = "Lists what a month's storage, workloads and fees cost, at the token prices of that time.  It depends only on the log.\n"
+    .usage = "invoice [YYYY-MM | --from TIME [--to TIME]] [--owner ADDRESS] [--with ADDRESS] [--csv]",
+    .doc = "Lists what a month's storage, runs and fees cost, by bucket and by run, with quantities and prices.  Its lines lead from the\n"
+           "opening to the closing balance.  It depends only on the log, so everybody gets the same; only the owner sees names.\n"
            "For data with a --tier it adds the availability, the incidents, whether the tier was met, and the credit.",
     .options = {period_options, csv_option, owner_option, NETWORK_OPTIONS},
     .scopes = invoice_scopes,

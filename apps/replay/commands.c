@@ -17,7 +17,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         {COMMAND_DIFF, audit_diff}, {COMMAND_RECORD, audit_record}, {COMMAND_DOCTOR, audit_doctor},
         {COMMAND_BISECT, audit_bisect}, {COMMAND_WHATIF, audit_whatif}, {COMMAND_OUTAGE, audit_outage},
         {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
-        {COMMAND_STATEMENT, audit_statement}, {COMMAND_ANSWER, audit_answer},
+        {COMMAND_STATEMENT, audit_statement}, {COMMAND_ANSWER, audit_answer}, {COMMAND_INVOICE, audit_invoice},
     };
     const struct options *options = self;
     (void)arguments;
@@ -155,6 +155,10 @@ const struct cli_command replay_commands[] = {
      "Prints an account's opening balance, each movement with its reason and counterparty, and its closing\n"
      "balance, with totals.  It audits the period as --verify does, and exits with that audit's status, or\n"
      "with 3 if the movements do not add up.",
+     .run = command_audit},
+    {"invoice", COMMAND_INVOICE, 1, 1, "invoice SOURCE [--account KEY,...] [--from DATE] [--to DATE|seq:N] [--json]",
+     "Prints the invoices that `dsdn invoice` prints, without private names and storage tiers: what accounts have\n"
+     "used, by bucket and by run, and their balances.  Without --account it covers all accounts, in one replay.",
      .run = command_audit},
     {"diff", COMMAND_DIFF, 2, 2, "diff A[@PLACE] B[@PLACE] [--to PLACE] [--json]",
      "Replays two sources and reports the first batch whose bytes, outcomes or row changes differ, with the\n"

@@ -12,7 +12,7 @@
 #define READING                                                                                              \
     (COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE |                \
      COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_REPORT |         \
-     COMMAND_SERVE | COMMAND_AUDIT | COMMAND_FIXTURE | COMMAND_STATEMENT)
+     COMMAND_SERVE | COMMAND_AUDIT | COMMAND_FIXTURE | COMMAND_STATEMENT | COMMAND_INVOICE)
 #define STATEFUL                                                                                             \
     (COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY |   \
      COMMAND_REPORT | COMMAND_AUDIT | COMMAND_STATEMENT | COMMAND_EXPORT)
@@ -20,7 +20,7 @@
 #define WRITING                                                                                              \
     (COMMAND_GENERATE | COMMAND_IMPORT | COMMAND_EXPORT | COMMAND_CHECKPOINT | COMMAND_PROVE |               \
      COMMAND_REPORT | COMMAND_CAPSULE | COMMAND_STATEMENT | LISTING)
-#define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | COMMAND_AUDIT | COMMAND_ANSWER | WRITING)
+#define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | COMMAND_AUDIT | COMMAND_ANSWER | COMMAND_INVOICE | WRITING)
 #define JUDGING (COMMAND_REPLAY | COMMAND_REPORT | COMMAND_CAPSULE | COMMAND_COSIGN | COMMAND_SHARD | COMMAND_STATEMENT | COMMAND_EXPORT | COMMAND_SERVE)
 #define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN | COMMAND_ANSWER)
 
@@ -83,7 +83,7 @@ const struct cli_option replay_options[] = {
      "--require authorised, a signed later batch is enough.\n"
      "If the time is within --timeout of the present, a Celestia node or peers are asked again until they "
      "have a later batch.", NULL},
-    {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF, NULL,
+    {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_INVOICE, NULL,
      NULL, "stop after a month or date (2026-03-01, UTC), an ISO 8601 time or seq:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_RECORD, NULL, NULL,
      "stop after a month or date (2026-03-01, UTC), an ISO 8601 time or height:N\n"
@@ -359,6 +359,10 @@ const struct cli_option replay_options[] = {
      "archive (default) or sqlite", NULL},
     {"account", 0, CLI_TEXT, "KEY", AT(audit.key), 0, 0, COMMAND_STATEMENT, NULL, NULL,
      "an address, a public key in hex, or `treasury`; on a ledger, [TABLE.COLUMN:]KEY", NULL},
+    {"account", 0, CLI_TEXT, "KEY,...", AT(audit.key), 0, 0, COMMAND_INVOICE, NULL, NULL,
+     "addresses, or public keys in hex (default: all accounts)", NULL},
+    {"from", 0, CLI_TEXT, "DATE", AT(audit.from), 0, 0, COMMAND_INVOICE, NULL, NULL,
+     "begin the period with a month or date (2026-03-01, UTC) or an ISO 8601 time (default: the genesis)", NULL},
     {"table", 0, CLI_TEXT, "T", AT(audit.table), 0, 0, COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
      "table name", NULL},
     {"index", 0, CLI_TEXT, "NAME", AT(audit.index), 0, 0, COMMAND_QUERY, NULL, NULL,
@@ -430,6 +434,7 @@ const struct cli_option replay_options[] = {
      "print one JSON object on standard output\n"
      "The object is printed after a failure too. Its schema is docs/formats/dsdn-replay.schema.json.", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, LISTING | COMMAND_STATEMENT, NULL, NULL, "the same as --format json", NULL},
+    {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, COMMAND_INVOICE, NULL, NULL, "print one line of JSON for each account", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, COMMAND_PROVE, NULL, NULL, "print JSON, which is also the default", NULL},
     {"progress", 0, CLI_TEXT, "WHEN", AT(progress), 0, 0, COMMAND_SHARD | LONG | COMMAND_FIXTURE, NULL, "auto always never",
      "show progress: auto (default: a bar on a terminal, otherwise a line every 30 s), always or never", NULL},

@@ -9,6 +9,7 @@
 #include "roles/work/queries.h"
 #include "sinks/committee/optimistic.h"
 #include "views/committee.h"
+#include "views/slot_run.h"
 #include "views/tokens.h"
 
 enum {
@@ -181,8 +182,6 @@ static int ask_for_receipt(struct dsdn *a, struct wanted *w, struct dsdn_error *
 static int check_billed(const struct dsdn_state *s, const uint8_t workload[32], struct dsdn_error *error)
 {
     uint32_t row = dsdn_workload_find(s, workload);
-    if (row != DSDN_NO_ROW && dsdn_workload_at(s, row)->pricing == DSDN_PRICING_CONTRACT)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the workload ran under a contract, so it has no receipt; `dsdn invoice` lists the contract's payments");
     if (row != DSDN_NO_ROW && dsdn_zero32(dsdn_workload_at(s, row)->receipt))
         return dsdn_fail(error, DSDN_E_AGAIN, "the workload has no receipt, because its node has not billed it");
     if (row != DSDN_NO_ROW && dsdn_receipt_find(s, dsdn_workload_at(s, row)->receipt) != DSDN_NO_ROW) return DSDN_OK;
@@ -202,6 +201,11 @@ int client_receipt_fetch(struct dsdn *a, const uint8_t workload[32], struct dsdn
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = client_workloads_wait(a, workload, error);
     if (rc) return rc;
+    if (slot_run_is(follower_state(&a->follower), workload)) {
+        rc = slot_run_write(follower_state(&a->follower), workload, document, error);
+        dsdn_text_line(document);
+        return rc ? rc : dsdn_text_status(document, error);
+    }
     uint64_t end_ms = clock_ticks() + a->timeout_ms;
     while ((rc = check_billed(follower_state(&a->follower), workload, &why)) == DSDN_E_AGAIN && clock_ticks() < end_ms)
         if ((rc = pause_briefly(a, error))) return rc;
@@ -240,6 +244,7 @@ int client_receipt_report(const struct report *r, struct dsdn_view document, str
     struct dsdn_optimistic o;
     struct dsdn_optimistic_status status;
     char coordinator[65], workload[65], node[65], tokens[CLI_TOKENS_LEN];
+    if (slot_run_is_receipt(document)) return report_slot_receipt(r, document, error);
     int rc = dsdn_optimistic_read(document, &o, error);
     if (rc || (rc = dsdn_optimistic_check(r->state, &o, &status, error))) return rc;
     dsdn_hex_encode(o.coordinator, 32, coordinator);

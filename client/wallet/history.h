@@ -31,22 +31,17 @@ struct wallet_step {
     const struct dsdn_step *step;
     const struct dsdn_prepared_bundle *own; /* the account's transaction that the step belongs to, or NULL */
     uint64_t fee;                           /* what the step charged the account */
-    const struct dsdn_prepared_bundle *running; /* anybody's transaction that it belongs to, or NULL */
-    const struct dsdn_movement *movements;      /* of this step, as `dsdn-replay statement` lists them */
-    size_t movement_cnt;
 };
-
-/* The same step, with `own` and `fee` for another account. */
-struct wallet_step wallet_step_of(const struct wallet_step *step, const uint8_t account[32]);
 
 struct wallet_watcher {
     const uint8_t *account;
     /* Called before each batch, and after the last one with NULL.  False ends the replay. */
     bool (*before)(void *self, const struct dsdn_state *s, const struct dsdn_header *next);
-    void (*step)(void *self, const struct wallet_step *step);
+    void (*step)(void *self, const struct wallet_step *step); /* may be NULL */
     void *self;
     /* If set, it is called with the first state and NULL, and then after each batch.  The tables list their changed rows. */
     void (*changed)(void *self, const struct dsdn_state *s, const struct dsdn_prepared *batch);
+    bool begins_at_checkpoint; /* it also wants the batches between the nearest checkpoint and `from` */
 };
 
 /* wallet_replay shows the watcher the batches from `from` on. */
@@ -63,7 +58,7 @@ int wallet_trace(const struct wallet_log *log, uint64_t since, struct transactio
 /* ---- invoice.c ---- */
 
 /* wallet_statement fills in the lines of a statement whose type, owner and month are set.  An invoice gets a part for each key
- * whose lease the owner has paid for, beside the parts that the caller has added. */
+ * that the log ties to the owner, beside the parts that the caller has added. */
 int wallet_statement(const struct wallet_log *log, struct statement *statement, struct dsdn_error *error);
 
 #endif

@@ -91,7 +91,7 @@ int wallet_trace(const struct wallet_log *log, uint64_t since, struct transactio
     int rc = scan(log, since, find_nonce, &t, error);
     if (rc) return rc;
     tx->status = TRANSACTION_EXPIRED; /* unless it appears: its nonce has left the window */
-    if (t.first != UINT64_MAX) rc = wallet_replay(log, t.first, &(struct wallet_watcher){tx->bundle.author, is_open, follow, &t, NULL}, error);
+    if (t.first != UINT64_MAX) rc = wallet_replay(log, t.first, &(struct wallet_watcher){tx->bundle.author, is_open, follow, &t, NULL, false}, error);
     if (rc) return rc;
     bool undecided = tx->status == TRANSACTION_EXPIRED || tx->outcome == DSDN_OUTCOME_DUPLICATE || tx->outcome == DSDN_OUTCOME_STALE;
     if (undecided && since < log->first) return wallet_fail_pruned(log, error);

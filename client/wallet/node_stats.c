@@ -44,7 +44,7 @@ static int replay_month(struct dsdn *a, struct month *m, struct dsdn_error *erro
     int rc = wallet_log_open(a, &log, error);
     if (!rc) rc = wallet_log_find_time(&log, m->span.start_ms, &first, error);
     if (!rc && first == log.end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has not reached %s yet", m->span.month);
-    if (!rc) rc = wallet_replay(&log, first, &(struct wallet_watcher){a->key.public_key, before_batch, after_step, m, NULL}, error);
+    if (!rc) rc = wallet_replay(&log, first, &(struct wallet_watcher){a->key.public_key, before_batch, after_step, m, NULL, false}, error);
     return !rc && m->pruned ? wallet_fail_pruned(&log, error) : rc;
 }
 

@@ -86,32 +86,19 @@ static bool is_fee_of(const struct dsdn_movement *m, const uint8_t account[32])
     return m->to.kind == &dsdn_books_treasury || strcmp(m->reason, "gas") == 0 || strstr(m->reason, "_fee");
 }
 
-struct wallet_step wallet_step_of(const struct wallet_step *step, const uint8_t account[32])
-{
-    struct wallet_step its = *step;
-    /* Forced inclusion is paid before anything else. */
-    its.own = step->step->kind == DSDN_STEP_SCHEDULE ? own_direct(step->batch, account) : if_own(step->running, account);
-    its.fee = 0;
-    for (size_t i = 0; i < step->movement_cnt; i++)
-        if (is_fee_of(&step->movements[i], account)) its.fee += step->movements[i].amount;
-    return its;
-}
-
 static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct replay *r = self;
+    const uint8_t *account = r->watcher->account;
     struct wallet_step told = {.state = s, .batch = &r->batch, .step = step};
     const struct dsdn_movement *list = NULL;
     size_t cnt = 0;
     if (step->kind == DSDN_STEP_NONCE) r->running = &r->batch.bundles[step->number];
-    if (step->kind == DSDN_STEP_NONCE || step->kind == DSDN_STEP_EVENT) told.running = r->running;
+    if (step->kind == DSDN_STEP_NONCE || step->kind == DSDN_STEP_EVENT) told.own = if_own(r->running, account);
+    if (step->kind == DSDN_STEP_SCHEDULE) told.own = own_direct(&r->batch, account); /* forced inclusion is paid before anything else */
     if (dsdn_engine_movements(r->engine, &list, &cnt, NULL)) r->lacks_memory = true;
-    if (cnt > r->told_cnt) {
-        told.movements = list + r->told_cnt;
-        told.movement_cnt = cnt - r->told_cnt;
-        r->told_cnt = cnt;
-    }
-    told = wallet_step_of(&told, r->watcher->account);
+    for (; r->told_cnt < cnt; r->told_cnt++)
+        if (is_fee_of(&list[r->told_cnt], account)) told.fee += list[r->told_cnt].amount;
     r->watcher->step(r->watcher->self, &told);
 }
 
@@ -157,7 +144,7 @@ static int run(const struct wallet_log *log, uint64_t from, struct dsdn_engine *
         if (sequence == from) {
             r->engine = engine;
             dsdn_engine_record_movements(engine);
-            dsdn_engine_observe(engine, on_step, r);
+            if (w->step) dsdn_engine_observe(engine, on_step, r);
         }
         r->told_cnt = 0;
         rc = dsdn_prepare(&r->batch, &dsdn_catalogue, dsdn_engine_seed(engine), batch.bytes, batch.len, error);
@@ -176,6 +163,7 @@ int wallet_replay(const struct wallet_log *log, uint64_t from, const struct wall
     struct dsdn_buffer buffer = {.len = 0};
     struct dsdn_engine *engine = NULL;
     int rc = restore(log, from, &engine, error);
+    if (!rc && watcher->begins_at_checkpoint) from = dsdn_head(dsdn_engine_state(engine))->sequence;
     if (!rc) rc = run(log, from, engine, &r, &buffer, error);
     dsdn_prepared_free(&r.batch);
     dsdn_buffer_free(&buffer);

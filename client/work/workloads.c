@@ -8,6 +8,7 @@
 #include "client/work/work_account.h"
 
 #include "log/typed.h"
+#include "roles/book/queries.h"
 #include "roles/dsdn.h"
 #include "roles/market/queries.h"
 #include "roles/storage/chunk.h"
@@ -45,9 +46,10 @@ int client_workloads_find(const struct dsdn *a, const char *text, uint8_t worklo
                      "workload \"%.80s\" does not exist or has expired; `dsdn status` lists yours", text);
 }
 
+enum { DIGITS_MIN = 8 };
+
 static int receipt_by_prefix(const struct dsdn *a, const char *text, uint8_t receipt[32], struct dsdn_error *error)
 {
-    enum { DIGITS_MIN = 8 };
     const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_walk walk;
     size_t len = strlen(text);
@@ -67,15 +69,35 @@ static int receipt_by_prefix(const struct dsdn *a, const char *text, uint8_t rec
     return cnt ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
 
+static int contract_by_prefix(const struct dsdn *a, const char *text, uint8_t contract[32], struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    struct dsdn_walk walk;
+    size_t len = strlen(text);
+    uint32_t cnt = 0;
+    dsdn_contracts_of_buyer(&walk, s, a->key.public_key);
+    for (uint32_t row; len >= DIGITS_MIN && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        char id[65];
+        dsdn_hex_encode(dsdn_contract_at(s, row)->contract, 32, id);
+        if (strncasecmp(id, text, len) != 0) continue;
+        memcpy(contract, dsdn_contract_at(s, row)->contract, 32);
+        cnt++;
+    }
+    if (cnt > 1) return dsdn_fail(error, DSDN_E_USAGE, "%u contracts begin with %s; give more digits", cnt, text);
+    return cnt ? DSDN_OK : DSDN_E_NOT_FOUND;
+}
+
 int client_workloads_receipt(const struct dsdn *a, const char *text, uint8_t receipt[32], struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint8_t workload[32];
     int rc = client_workloads_find(a, text, workload, &why);
-    if (rc) return rc == DSDN_E_NOT_FOUND ? receipt_by_prefix(a, text, receipt, error) : client_fail(error, &why);
-    memcpy(receipt, dsdn_workload_at(s, dsdn_workload_find(s, workload))->receipt, 32);
-    if (dsdn_receipt_find(s, receipt) != DSDN_NO_ROW) return DSDN_OK;
+    if (rc && rc != DSDN_E_NOT_FOUND) return client_fail(error, &why);
+    if (rc) return (rc = receipt_by_prefix(a, text, receipt, error)) == DSDN_E_NOT_FOUND ? contract_by_prefix(a, text, receipt, error) : rc;
+    const struct dsdn_row_workload *w = dsdn_workload_at(s, dsdn_workload_find(s, workload));
+    memcpy(receipt, w->pricing == DSDN_PRICING_CONTRACT ? w->workload : w->receipt, 32);
+    if (w->pricing == DSDN_PRICING_CONTRACT || dsdn_receipt_find(s, receipt) != DSDN_NO_ROW) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "this workload has no receipt; `dsdn status %.64s` shows its state", text);
 }
 

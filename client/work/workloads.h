@@ -10,8 +10,8 @@
  * NOT_FOUND; USAGE: several begin so. */
 int client_workloads_find(const struct dsdn *a, const char *text, uint8_t workload[32], struct dsdn_error *error);
 
-/* client_workloads_receipt finds the receipt of such a workload, or a receipt of the user by its first eight or more digits, as an
- * invoice shows them.  NOT_FOUND, which leaves `error` as it was; INCOMPLETE: the workload has none; USAGE: several begin so. */
+/* client_workloads_receipt finds the receipt of such a workload, or a receipt or contract of the user by its first eight or more digits, as an
+ * invoice shows them.  A run in a slot stands for its own receipt.  NOT_FOUND, which leaves `error` as it was; INCOMPLETE: the workload has none; USAGE: several begin so. */
 int client_workloads_receipt(const struct dsdn *a, const char *text, uint8_t receipt[32], struct dsdn_error *error);
 
 /* client_workloads_report describes a workload that the log has; client_workloads_report_all each of ours, the newest last. */

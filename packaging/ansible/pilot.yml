@@ -30,15 +30,28 @@
       run_once: true # noqa: run-once[task]
       when: is_opening
 
+    - name: Derive the keys of the zones' operators
+      ansible.builtin.command:
+        argv: "{{ customers_script + ['operators'] }}"
+      delegate_to: localhost
+      become: false
+      run_once: true # noqa: run-once[task]
+      register: operators
+      changed_when: true
+      when: is_opening
+
+    # Only listed operators have nodes, and so only they sell.  With market_listed, a customer would have to be listed to rent a slot,
+    # and could then register a node that gets the private runs of the others.
     - name: Invite the hosts
       ansible.builtin.include_tasks: tasks/with_wallet.yml
       vars:
         invited: "{{ validator_hosts }}"
         wallet_arguments: >-
-          {{ ['create', dsdn_network] + groups.validators + ['--profile', dsdn_profile]
+          {{ ['create', settings.network] + groups.validators + ['--profile', settings.profile]
              + groups.spare | default([]) | map('regex_replace', '^', '--spare=') | list
-             + dsdn_founders | map('regex_replace', '^', '--founder=') | list
-             + (dsdn_create_options | default('')).split() }}
+             + settings.founders | map('regex_replace', '^', '--founder=') | list
+             + operators.stdout_lines | map('regex_replace', '^', '--operator=') | list + ['--parameter=market_listed=0']
+             + settings.create_options.split() }}
       when: is_opening
 
     - name: Start the other hosts that do not run
@@ -96,3 +109,18 @@
     - name: Set up the alerts
       ansible.builtin.include_tasks: tasks/alerts.yml
       when: machine.stamps.prometheus != alerts_stamp or machine.stamps['prometheus-alertmanager'] != alerts_stamp
+
+- name: Set the network up for its customers
+  ansible.builtin.import_playbook: customers.yml
+
+- name: Name what was skipped
+  hosts: localhost
+  gather_facts: false
+  become: false
+  tasks:
+    - name: Fail if a storage node was skipped
+      ansible.builtin.fail:
+        msg: >-
+          Skipped, because the playbook could not log in or look at them: {{ skipped_nodes | join(', ') }}.
+          All other machines are up to date.  Run the playbook again when these are back, or remove them from the inventory.
+      when: skipped_nodes | length > 0

@@ -1,6 +1,9 @@
 ---
 # Writes report.txt beside the inventory: versions, status and the last log lines of the wallet and of each machine that answers.
 
+- name: Check the inventory
+  ansible.builtin.import_playbook: check.yml
+
 - name: Write a report
   hosts: validators:spare:nodes:gateways
   gather_facts: false

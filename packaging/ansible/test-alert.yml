@@ -1,6 +1,9 @@
 ---
 # Checks that Prometheus reads every machine, and sends one alert to the inventory's receiver.
 
+- name: Check the inventory
+  ansible.builtin.import_playbook: check.yml
+
 - name: Test the alerts
   hosts: gateways[0]
   gather_facts: false

@@ -293,6 +293,11 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} is cut off from the sequencer", runbook: the-network-is-partitioned}
+      - alert: DsdnNoAddress
+        expr: dsdn_unready{reason="NO_ADDRESS"} == 1
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} publishes no address that its peers can reach", runbook: the-network-is-partitioned}
       - alert: DsdnPeersMissing
         expr: dsdn_partition_alarm == 1 unless on (instance) dsdn_unready{reason="PARTITIONED"}
         for: 10m

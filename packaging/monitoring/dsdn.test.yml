@@ -25,6 +25,7 @@ tests:
       - {series: 'up{job="dsdn", instance="down"}', values: "0x120"}
       - {series: 'dsdn_unready{instance="silent", reason="NODE_SILENT"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="island", reason="PARTITIONED"}', values: "1x120"}
+      - {series: 'dsdn_unready{instance="hidden", reason="NO_ADDRESS"}', values: "1x120"}
       - {series: 'dsdn_partition_alarm{instance="island"}', values: "1x120"}
       - {series: 'dsdn_partition_alarm{instance="lonely"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="anew", reason="NODE_BEHIND"}', values: "1x120"}
@@ -133,6 +134,7 @@ tests:
           - {labels: '{alertname="DsdnDataUnavailable", instance="last replica"}', value: 1}
           - {labels: '{alertname="DsdnDataUnavailable", instance="cut off"}', value: 1}
           - {labels: '{alertname="DsdnPartitioned", instance="island"}', value: 1}
+          - {labels: '{alertname="DsdnNoAddress", instance="hidden"}', value: 1}
           - {labels: '{alertname="DsdnPeersMissing", instance="lonely"}', value: 1}
           - {labels: '{alertname="DsdnGatewayFlooded", instance="flood"}', value: 1}
           - {labels: '{alertname="DsdnGatewayBreaksOff", instance="flood"}', value: 1}

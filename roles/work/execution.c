@@ -10,6 +10,7 @@
 #include "roles/registry/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/effects.h"
+#include "roles/work/tariff.h"
 #include "roles/work/failure.h"
 #include "roles/work/score.h"
 #include "roles/work/work.h"
@@ -172,18 +173,13 @@ dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[3
     if (u->period_start < w->assigned_ms || u->period_end <= u->period_start || u->period_end > w->done_ms)
         return DSDN_UNMET(USAGE_PERIOD);
     const struct dsdn_work_use may = dsdn_work_use_most(w, dsdn_execution_at(s, execution), u->period_end - u->period_start);
-    const struct {
-        uint64_t used, most, per, price;
-    } lines[] = {
-        {u->cycles, may.cycles, 1000000000, dsdn_cycle_price(s)},
-        {u->memory_byte_s, may.memory_byte_s, 3600ull << 30, dsdn_whole(DSDN_SETTING(s, memory_price))},
-        {u->network_out, may.network_out, 1ull << 30, dsdn_network_price(s)},
-        {u->gpu_cycles, may.gpu_cycles, 1000000000, dsdn_whole(DSDN_SETTING(s, gpu_price))},
-    };
+    const uint64_t allowed[DSDN_TARIFF_LINES] = {may.cycles, may.memory_byte_s, may.network_out, may.gpu_cycles};
+    struct dsdn_tariff_line lines[DSDN_TARIFF_LINES];
+    dsdn_tariff_lines(s, u, lines);
     bool counted = dsdn_work_counted(w); /* its instructions are committed to, however fast they were */
     if (counted && u->cycles != dsdn_execution_at(s, execution)->instructions) return DSDN_UNMET(USAGE_RANGE);
     for (uint32_t i = counted; i < sizeof lines / sizeof *lines; i++)
-        if (lines[i].used > lines[i].most) return DSDN_UNMET(USAGE_RANGE);
+        if (lines[i].used > allowed[i]) return DSDN_UNMET(USAGE_RANGE);
     for (uint32_t i = 0; i < sizeof lines / sizeof *lines; i++)
         *reward = dsdn_capped_add(*reward, priced(lines[i].used, lines[i].price, lines[i].per));
     uint64_t funds = dsdn_capped_sub(w->escrow, dsdn_model_royalty(s, w->model));

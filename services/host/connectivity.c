@@ -70,6 +70,8 @@ void host_check_connectivity(struct host *h)
         detect(h, &links, now);
     else
         r->partition = (struct partition){.state = PARTITION_CONNECTED}; /* without a log it needs nobody in particular */
+    /* Nobody looks for a daemon without a role by its key. */
+    r->hidden = h->p2p->options.role == ROLE_NONE ? NULL : discovery_why_hidden(h->p2p->discovery);
     log_alarm(h);
     feed_add_peers(h->feed, links.roles);
     feed_add_partition(h->feed, &r->partition);
@@ -84,6 +86,9 @@ void host_connectivity_health(struct host *h)
 {
     const struct partition *p = &h->connectivity.partition;
     char why[sizeof h->connectivity.alarm.message];
+    if (h->p2p && !h->health.code && h->connectivity.hidden)
+        health_because(&h->health, "NO_ADDRESS", "restart it with --peers '*:PORT', and with --address and its public IP address",
+                       "it publishes no address that its peers can reach: %s", h->connectivity.hidden);
     if (!h->p2p || (p->state != PARTITION_CUT_OFF && (p->state != PARTITION_STARTING || h->health.code))) return;
     partition_explain(p, why, sizeof why);
     if (p->state == PARTITION_CUT_OFF)

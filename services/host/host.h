@@ -107,6 +107,7 @@ enum { HOST_SERVICE_FIGURES = 80, HOST_FIGURES = HOST_SERVICE_FIGURES + 8 };
 struct connectivity {
     struct partition partition;
     struct dsdn_trouble alarm;
+    const char *hidden; /* discovery_why_hidden */
     uint64_t checked_ms;
     uint64_t dns_cnt, dns_ms, pex_cnt, pex_ms; /* counters of discovery, and when they last rose; 0: never */
 };

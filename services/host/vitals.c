@@ -22,6 +22,7 @@ static const char *public_message(const struct health *health)
                  {"DISK", NULL},
                  {"DISK_FULL", "its disk is full, or nearly so"},
                  {"JAILED", NULL},
+                 {"NO_ADDRESS", NULL},
                  {"NO_SEAT", NULL},
                  {"NODE_BEHIND", NULL},
                  {"NO_NEW_BLOCKS", NULL},

@@ -94,8 +94,11 @@ static void find_address(struct node_service *p)
     struct ip_port ip = own->addresses[0];
     char text[IP_TEXT_CAP];
     if (!own->address_cnt) return;
+    bool is_given = c->address && !peer_name_parse(c->address, &name, NULL);
+    for (uint32_t i = 0; is_given && name.numeric && i < own->address_cnt; i++)
+        if (memcmp(own->addresses[i].ip, name.address.ip, 16) == 0) ip = own->addresses[i];
     if (p->port != host_peer_port(&p->host)) ip.port = p->port;
-    if (c->address && !peer_name_parse(c->address, &name, NULL) && !name.numeric)
+    if (is_given && !name.numeric)
         (void)snprintf(e->address, sizeof e->address, "%s:%u", name.host, ip.port);
     else
         (void)snprintf(e->address, sizeof e->address, "%s", ip_format(&ip, text));

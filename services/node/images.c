@@ -202,6 +202,13 @@ static int load_catalog(struct images *im, struct dsdn_error *error)
     return rc;
 }
 
+/* A new network has no catalog, and can get one only from nodes that are ready. */
+static bool awaits_first_catalog(const struct images *im)
+{
+    return im->is_public_network && im->verdict.code == DSDN_E_AGAIN && dsdn_zero32(im->located) &&
+           (im->isolation == DSDN_ISOLATION_KVM || im->isolation == DSDN_ISOLATION_EMULATION);
+}
+
 static void await_catalog(struct images *im)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -209,7 +216,12 @@ static void await_catalog(struct images *im)
     if (rc == DSDN_E_AGAIN) return;
     memory_fetch_close(&im->fetch);
     if (rc) dsdn_fail(&im->shortfall, rc, "the catalog of images cannot be read: %s", error.message);
-    acquire_machines(im);
+    if (awaits_first_catalog(im)) {
+        tell_verdict(im, DSDN_E_AGAIN);
+        im->stage = IDLE;
+    } else {
+        acquire_machines(im);
+    }
 }
 
 static void poll_for_changes(struct images *im)

@@ -4,7 +4,6 @@
 #include "roles/economy/queries.h"
 #include "statemachine/clock.h"
 
-const uint8_t dsdn_read_memo[32] = "download";
 const uint8_t dsdn_customer_mark[64] = "customer";
 
 bool dsdn_is_customer_mark(const uint8_t signature[64])

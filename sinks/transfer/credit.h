@@ -3,6 +3,7 @@
 #ifndef DSDN_SINKS_TRANSFER_CREDIT_H
 #define DSDN_SINKS_TRANSFER_CREDIT_H
 
+#include "log/read_memo.h"
 #include "log/sign.h"
 
 #define DSDN_PAYMENT_BYTES (INT64_C(256) << 20)
@@ -16,9 +17,6 @@ struct dsdn_client;
 
 /* The price of a GiB in base units; 0: reads are free and not throttled. */
 uint64_t dsdn_read_price(const struct dsdn_state *s);
-
-/* The memo of a payment, by which invoices know it.  Nodes count a transfer without it too. */
-extern const uint8_t dsdn_read_memo[32];
 
 /* How a node has served a leaf. */
 enum dsdn_read_terms { DSDN_READ_FREE, DSDN_READ_CHARGED, DSDN_READ_THROTTLED };

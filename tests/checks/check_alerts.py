@@ -75,7 +75,7 @@ def check_sections(names):
     runbook = (ROOT / "docs" / RUNBOOK).read_text()
     routine = re.search(r"\A.*?^## Routine$.*?^## ", runbook, re.S | re.M)[0]
     for anchor, text in sections(RUNBOOK).items():
-        if text in routine:
+        if text in routine or anchor == "a-hosts-light-node":  # a part of the section above it, which test_playbook.sh runs
             continue
         for part in "**Alert", "```sh", "**Resolved**":
             expect(part in text, f"#{anchor} has no {part}")

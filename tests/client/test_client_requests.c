@@ -617,8 +617,8 @@ static void each_stage_of_a_receipt_is_told(void **unused)
     fails(INCOMPLETE, "void or has expired", fetch_receipt(key));
     memset(w->receipt, 0, 32);
     fails(INTERRUPTED, "", fetch_receipt(key));
-    w->pricing = DSDN_PRICING_CONTRACT;
-    fails(INCOMPLETE, "under a contract", fetch_receipt(key));
+    w->pricing = DSDN_PRICING_CONTRACT; /* whose row is gone */
+    fails(INCOMPLETE, "no such result in a rented slot", fetch_receipt(key));
 }
 
 static uint8_t chunk[2 * DSDN_LEAF_BYTES + 5], leaves[3 * 32];

@@ -252,7 +252,7 @@ static void measure_pruned(const struct wallet_log *log)
     uint64_t first;
     MUST(wallet_log_find_time(log, JANUARY + t.pruned_before_ms, &first, &error));
     MUST(wallet_replay(
-        log, first, &(struct wallet_watcher){t.invoice.owner, advance, skip_step, meter, measure}, &error));
+        log, first, &(struct wallet_watcher){t.invoice.owner, advance, skip_step, meter, measure, false}, &error));
     tier_meter_read(meter, t.invoice.owner, false, t.invoice.levels);
     tier_meter_free(meter);
 }
@@ -273,7 +273,7 @@ static const struct tier_level *invoice(uint64_t end_ms, const char *from, const
     if (!to) compare_with(explorer, json_object_get(json, "tiers"));
     if (t.pruned_before_ms) measure_pruned(&log);
     json_decref(json);
-    free(t.invoice.lines);
+    statement_free(&t.invoice);
     explorer_free(explorer);
     dsdn_engine_free(engine);
     dsdn_store_close(store);

@@ -334,7 +334,7 @@ static void names_stay_text(void **unused)
     assert_true(m.cnt >= 3);
     for (size_t i = 0; i < m.cnt; i++) sum += m.lines[i].units;
     assert_int_equal(sum, list[0].value - 100 * TOKEN);
-    free(m.lines);
+    statement_free(&m);
 
     m = (struct statement){.type = STATEMENT_REWARDS};
     memcpy(m.owner, key(ALICE), 32);
@@ -344,7 +344,7 @@ static void names_stay_text(void **unused)
     uint64_t sums[STATEMENT_KINDS] = {0};
     for (size_t i = 0; i < m.cnt; i++) sums[m.lines[i].kind] += m.lines[i].units;
     assert_true(sums[STATEMENT_REWARD] == sum && sums[STATEMENT_LOSS] == 2 * sum);
-    free(m.lines);
+    statement_free(&m);
 }
 
 /* The second validator never reports, and is jailed. */
@@ -365,7 +365,7 @@ static void the_history_includes_the_loss_on_unbonding_tokens(void **unused)
     assert_false(statement_month(&m, "1970-01", 0, NULL) || wallet_statement(&log, &m, NULL));
     for (size_t i = 0; i < m.cnt; i++) lost += m.lines[i].kind == STATEMENT_LOSS ? m.lines[i].units : 0;
     assert_int_equal(lost, 4 * TOKEN);
-    free(m.lines);
+    statement_free(&m);
 }
 
 static void stake_and_jail(void **unused)
@@ -461,7 +461,7 @@ static void print_invoice(const char *month)
     assert_int_equal(wallet_statement(&log, &m, NULL), 0);
     report_statement(&r, &m);
     fclose(r.out);
-    free(m.lines);
+    statement_free(&m);
 }
 
 static void invoices_have_the_prices_of_their_time(void **unused)
@@ -528,7 +528,7 @@ static void sum_invoices(const struct wallet_log *log, const uint8_t owner[32], 
         assert_int_equal(statement_month(&m, NULL, from_ms, NULL), 0);
         if (wallet_statement(log, &m, &w.error)) fail_msg("%s", w.error.message);
         for (size_t i = 0; i < m.cnt; i++) sums[m.lines[i].kind] += m.lines[i].units;
-        free(m.lines);
+        statement_free(&m);
         from_ms = m.end_ms;
     }
 }
@@ -586,8 +586,8 @@ static void a_pruned_log_starts_at_its_checkpoint(void **unused)
     assert_int_equal(wallet_statement(&log, &m, NULL), DSDN_E_INCOMPLETE);
     assert_int_equal(statement_month(&m, "1970-02", 0, NULL), 0);
     assert_int_equal(wallet_statement(&log, &m, NULL), 0);
-    assert_true(m.cnt == 1 && m.lines[0].units == w.plan.preview.gas);
-    free(m.lines);
+    assert_true(m.cnt == 2 && m.lines[0].units == w.plan.preview.gas && m.lines[1].kind == STATEMENT_PAYMENT);
+    statement_free(&m);
 }
 
 /* At $0.05 the tariff's targets are 66,666,666 units for a copy of a GiB-month, and 20,000,000 for a GiB sent. */

@@ -686,6 +686,7 @@ INSTEAD(int, wallet_replay,
         (const struct wallet_log *log, uint64_t from, const struct wallet_watcher *w, ERROR))
 {
     if (!starts_at_head) return __real_wallet_replay(log, from, w, why);
+    if (w->changed) w->changed(w->self, rig_state(), NULL);
     assert_false(w->before(w->self, rig_state(), NULL));
     return DSDN_OK;
 }

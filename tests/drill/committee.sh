@@ -85,7 +85,7 @@ event_a_validator_does_not_sign() {
     configure v5 validator "DSDN_DA=$url" "DSDN_JOIN=$ticket" "DSDN_VALIDATOR_HTTP=${ip[v5]}:15861"
     add_target v5.validator "${ip[v5]}:15861"
     alerts DsdnValidatorCannotSign v5.validator
-    consult 1 v5 "$key"
+    consult 1 v5 "$key" SERVICE=dsdn-validator
     must laptop "dsdn pay $key 51000 --yes"
     must v5 "dsdn init --join $ticket; dsdn validator stake 50000 --key /etc/dsdn/validator.key --yes"
     resolved v5.validator

@@ -35,7 +35,7 @@ event_batches_are_refused() {
     pay &
     local payment=$!
     alerts DsdnPostingFails $co.coordinator
-    consult 1 $co "insufficient funds"
+    consult 1 $co "insufficient funds" SERVICE=dsdn-coordinator
     celestia Clear 0
     resolved $co.coordinator
     wait $payment

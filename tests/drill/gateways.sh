@@ -69,7 +69,7 @@ event_self_dealing_is_suspected() {
     must laptop 'dsdn send /shared/related.json'
     must node1 'systemctl kill --signal CONT dsdn-node'
     alerts DsdnSelfDealingSuspected
-    consult 1 co large_transfer
+    consult 1 co large_transfer SERVICE=dsdn-coordinator
     resolved co.coordinator
 }
 

@@ -29,7 +29,7 @@ has_booted() { # MACHINE
     [ -n "$child" ] && file_has systemd "/proc/$child/comm" && [ -S "/proc/$child/root/run/systemd/private" ] && init[$1]=$child
 }
 
-boot() { # MACHINE...
+boot() { # MACHINE...: from $system, if that is set
     local name
     "$lab" host "$@" || fail "cannot add the hosts"
     for name; do
@@ -37,7 +37,7 @@ boot() { # MACHINE...
         (
             mkdir "$DRILL_CGROUP/$group-$name" && echo 0 >"$DRILL_CGROUP/$group-$name/cgroup.procs" &&
                 exec "$lab" on "$name" unshare --mount --pid --ipc --uts --cgroup --fork --kill-child \
-                    "$tests/drill/boot" "$name" "$work/root" "$work/package" "$work/shared"
+                    "$tests/drill/boot" "$name" "$work/root" "${system:-$work/package}" "$work/shared"
         ) >"$name.boot" 2>&1 </dev/null &
         pids[$name]=$!
     done

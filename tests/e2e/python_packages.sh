@@ -31,6 +31,19 @@ with_minilm() {
 for name in "onnx/model.onnx", "tokenizer.json": hub.hf_hub_download("Xenova/all-MiniLM-L6-v2", name, local_dir=sys.argv[1])' "$minilm"
 }
 
+# write_measurements FOLDER DAYS ROWS: the data of the chapter on analysis.  It prints what that chapter's script must write.
+write_measurements() {
+    mkdir -p "$1" && native - "$@" <<'END'
+import sys, numpy as np
+means = []
+for day in range(int(sys.argv[2])):
+    readings = np.random.default_rng(day).normal(day, 1, (int(sys.argv[3]), 8))
+    np.save(f"{sys.argv[1]}/{day:03}.npy", readings)
+    means.append(readings.mean(axis=0))
+np.savetxt(sys.stdout, means, fmt="%.6f", delimiter=",")
+END
+}
+
 # write_documents FOLDER COUNT: texts of 50 to 110 words from the manual's own vocabulary, the same each time.
 write_documents() {
     /usr/bin/python3 - "$@" "${tests_folder:?}/../docs/guide/concepts.md" <<'END'

@@ -26,5 +26,5 @@ says "taken/public/index.html exists"
 ! dsdn init --template web 2>out || fail "the prefix of a name was taken"
 says "choose one of: web-app"
 
-DSDN_PORTS=$port_range TMPDIR=$work "$root/scripts/examples" --bin "$bin" static-site storage-only pilot || failed=1
+DSDN_PORTS=$port_range TMPDIR=$work "$root/scripts/examples" --bin "$bin" static-site storage-only || failed=1
 exit $failed

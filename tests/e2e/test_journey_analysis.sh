@@ -20,16 +20,7 @@ metric() {
 }
 declared() { dsdn-replay query "$dev/coordinator/log" --require authorised --table object --format ndjson --quiet | jq -s 'map(.size | tonumber) | add'; }
 
-mkdir measurements
-native - $days <<'END' || exit 1
-import sys, numpy as np
-means = []
-for day in range(int(sys.argv[1])):
-    readings = np.random.default_rng(day).normal(day, 1, (312_500, 8))
-    np.save(f"measurements/{day:03}.npy", readings)
-    means.append(readings.mean(axis=0))
-np.savetxt("expected.csv", means, fmt="%.6f", delimiter=",")
-END
+write_measurements measurements $days 312500 >expected.csv || exit 1
 size=$((days * 20000000))
 step "Store the data"
 rm -r measurements

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The chapter "Process many files" with priced reads: all-MiniLM-L6-v2 over private documents, on three nodes.
+# The chapter "Process many files" with priced reads: all-MiniLM-L6-v2 over private documents, on one node for each job.
 # usage: test_journey_batch.sh DIRECTORY with the programs.  DSDN_FULL_SIZE=1: with 1,000 documents instead of 300
 set -u
 # shellcheck source=tests/e2e/images.sh
@@ -16,8 +16,6 @@ start_image_network "$1" DSDN_PARAMETERS="$no_storage_receipts $no_missed_challe
 step() { ends 0 typed "$(block guide/batch "$1" sh "${2:-1}")"; }
 table() { dsdn-replay query "$dev/coordinator/log" --require authorised --table "$1" --format ndjson --quiet; }
 declared() { table object | jq -s 'map(.size | tonumber) | add'; }
-export a b c
-a=$(text node "$dev/node-1.out") b=$(text node "$dev/node-2.out") c=$(text node "$dev/node-3.out")
 
 write_documents documents $count
 step "Store the documents"
@@ -31,7 +29,7 @@ echo "$count documents in $((SECONDS - begun)) s: $(cat err)"
 says "$count inputs in $((count / 100)) jobs; finished before: 0" err
 says "all jobs are finished, and their outputs are in dsdn://vectors" err
 table workload | jq -r .node | sort -u >nodes
-printf '%s\n' "$a" "$b" "$c" | sort | cmp - nodes || fail "the jobs ran on these nodes: $(cat nodes)"
+[ "$(wc -l <nodes)" = $((count < 400 ? count / 100 : 4)) ] || fail "the jobs ran on these nodes: $(cat nodes)"
 step "Run it over all documents" 2
 [ "$(tail -n 1 out)" = $count ] || fail "there are $(tail -n 1 out) embeddings"
 
@@ -48,6 +46,6 @@ cp vectors/*/*.npy all
 # ---- an edit sends neither the model nor the documents again
 before=$(declared)
 echo "# edited" >>embed/main.py
-ends 0 dsdn run embed --fast --private --on "$a" --seconds 600 --dir dsdn://documents/late.txt -o dsdn://vectors/edited
+ends 0 dsdn run embed --fast --private --nodes 1 --seconds 600 --dir dsdn://documents/late.txt -o dsdn://vectors/edited
 (($(declared) - before < 1000000)) || fail "the edit stored $(($(declared) - before)) bytes"
 exit $failed

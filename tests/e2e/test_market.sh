@@ -80,7 +80,15 @@ waiting=$(detail id) contract=$(detail 'list[0].id') after=$(detail balance_afte
 holds ".balance == \"$after\" and .prepaid_slots == \"450000000\"" balance
 holds '[.list[].side] == ["order"]' market book --owner "${key[buyer]:0:8}"
 holds ".output == \"$product\" and .workload.contract == \"$contract\"" multiply --public a.txt b.csv --contract "${contract:0:8}"
-refuses 6 "ran under a contract" dsdn receipt "$(detail workload.id)"
+run=$(detail workload.id)
+holds ".stage == \"slot\" and .receipt.contract == \"$contract\" and .receipt.price == \"50000000\"" receipt "$run" -o slot.json
+holds ".contract | .id == \"$contract\" and .hours == 3" receipt verify slot.json --key reserve.key
+jq '.done_ms += 1' slot.json >longer.json
+refuses 3 "differs from what the log says" dsdn receipt verify longer.json
+holds ".type == \"slot_run\" and .run.workload == \"$run\" and .contract.price == \"50000000\"" why "${run:0:16}"
+holds ".type == \"contract\" and .contract.id == \"$contract\"" why "${contract:0:16}"
+holds "any(.runs[]; .run == \"$run\" and .slot == \"$contract\" and .results == 1) and
+    any(.slots[]; .slot == \"$contract\" and .results == 1 and .quantity == \"3\" and .unit_price == \"50000000\")" invoice --from 2020-01-01 --to 2999-01-01
 serves "book?id=${key[buyer]}" "[.list[].id] == [\"$waiting\"] and .next == null"
 for id in "$waiting" "$contract"; do
     holds '.transaction.status == "applied"' market cancel "$id" --yes

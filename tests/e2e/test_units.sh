@@ -14,11 +14,13 @@ for unit in "$units"/*.service; do
     name=${name/%@/@someone} # a template is checked as an instance
     read -r program command _ < <(sed -n 's/^ExecStart=//p' "$unit")
     [[ $command == [a-z]* ]] || command=run
-    sed "s|^ExecStart=|&$bin/|" "$unit" >"$work/$name.service"
+    # The light node's unit runs a script.  test_playbook.sh tries it.
+    sed "s|^ExecStart=python3|ExecStart=dsdn|; s|^ExecStart=|&$bin/|" "$unit" >"$work/$name.service"
     said=$(systemd-analyze verify --man=no "$work/$name.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: $name: $said"; failed=1; }
     systemd-analyze security --offline=yes --threshold=20 "$work/$name.service" >"$work/out" 2>&1 ||
         { echo "FAIL: $name: $(tail -1 "$work/out")"; failed=1; }
     ! grep -q '^LoadCredential=token:' "$unit" || grep -q '^SetCredential=token:' "$unit" || fail "$name requires a token"
+    [ "$program" != python3 ] || continue
     for option in $(grep -o ' --[a-z-]*' "$unit" | sort -u); do
         { "$bin/$program" help options 2>/dev/null; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
     done

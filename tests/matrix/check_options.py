@@ -40,7 +40,7 @@ WITHOUT_EFFECT = {
 }
 
 WITHOUT_VERDICT = {
-    "answers a question about a log that it does not verify": "inspect query why diff bisect whatif serve prove checkpoint snapshot",
+    "answers a question about a log that it does not verify": "inspect query why invoice diff bisect whatif serve prove checkpoint snapshot",
     "writes a log": "generate import record",
     "judges something other than a log": "answer audit doctor outage exec fixture",
     "reads no log": "explain",

@@ -346,12 +346,12 @@ static void only_recent_lines_of_one_kind_and_id_are_merged(void **unused)
 
 static void an_invoice_counts_costs_and_refunds_but_not_prepaid_rent(void **unused)
 {
-    struct statement_line lines[] = {{STATEMENT_RENT_PAID, T(0), 1000 * TOKEN, five_cents, ID(0), ""},
-                                     {STATEMENT_STORAGE, T(60), 20 * TOKEN, five_cents, ID(0), ""},
-                                     {STATEMENT_COMPUTE, T(120), 100 * TOKEN, stale, ID('R'), "=job, one"},
-                                     {STATEMENT_FEE, T(180), 3 * TOKEN, no_price, ID(0), ""},
-                                     {STATEMENT_REFUND, T(240), 10 * TOKEN, five_cents, ID(0), ""},
-                                     {STATEMENT_RENT_WITHDRAWN, T(300), 200 * TOKEN, five_cents, ID(0), ""}};
+    struct statement_line lines[] = {{.kind = STATEMENT_RENT_PAID, .time_ms = T(0), .units = 1000 * TOKEN, .rate = five_cents, .id = ID(0), .text = ""},
+                                     {.kind = STATEMENT_STORAGE, .time_ms = T(60), .units = 20 * TOKEN, .rate = five_cents, .id = ID(0), .text = ""},
+                                     {.kind = STATEMENT_COMPUTE, .time_ms = T(120), .units = 100 * TOKEN, .rate = stale, .id = ID('R'), .text = "=job, one"},
+                                     {.kind = STATEMENT_FEE, .time_ms = T(180), .units = 3 * TOKEN, .rate = no_price, .id = ID(0), .text = ""},
+                                     {.kind = STATEMENT_REFUND, .time_ms = T(240), .units = 10 * TOKEN, .rate = five_cents, .id = ID(0), .text = ""},
+                                     {.kind = STATEMENT_RENT_WITHDRAWN, .time_ms = T(300), .units = 200 * TOKEN, .rate = five_cents, .id = ID(0), .text = ""}};
     const struct statement m = {.owner = ID('U'), .month = "2027-01", .until_ms = T(400), .batches = 7, .lines = lines, .cnt = COUNT_OF(lines)};
     (void)unused;
     report_statement(report(), &m);
@@ -373,15 +373,17 @@ static void an_invoice_counts_costs_and_refunds_but_not_prepaid_rent(void **unus
            "'reward':'ABSENT'}}");
 
     succeeds(statement_write_csv(&m, report()->out, NULL));
-    mentions("time_utc,kind,nusa,usd,usd_price,price_source,id,text\r\n2027-01-15 08:00:00,rent_paid,1000.00000000,50.000000000,0.050000000,fresh,,\r\n");
-    mentions("2027-01-15 08:02:00,compute,100.00000000,2.000000000,0.020000000,stale,#R,\"'=job, one\"\r\n"
-             "2027-01-15 08:03:00,fee,3.00000000,,,none,,\r\n");
+    mentions("time_utc,kind,nusa,usd,usd_price,price_source,id,text,quantity,unit,unit_price,bucket,bucket_name,run,slot,"
+             "balance_change,held_change,balance,held\r\n");
+    mentions("\r\n2027-01-15 08:00:00,rent_paid,1000.00000000,50.000000000,0.050000000,fresh,,,");
+    mentions("2027-01-15 08:02:00,compute,100.00000000,2.000000000,0.020000000,stale,#R,\"'=job, one\",");
+    mentions("\r\n2027-01-15 08:03:00,fee,3.00000000,,,none,,,");
 }
 
 static void losses_can_make_the_rewards_of_a_month_negative(void **unused)
 {
-    struct statement_line lines[] = {{STATEMENT_REWARD, T(0), 10 * TOKEN, five_cents, ID('V'), ""},
-                                     {STATEMENT_LOSS, T(60), 30 * TOKEN, five_cents, ID('V'), ""}};
+    struct statement_line lines[] = {{.kind = STATEMENT_REWARD, .time_ms = T(0), .units = 10 * TOKEN, .rate = five_cents, .id = ID('V'), .text = ""},
+                                     {.kind = STATEMENT_LOSS, .time_ms = T(60), .units = 30 * TOKEN, .rate = five_cents, .id = ID('V'), .text = ""}};
     const struct statement m = {.type = STATEMENT_REWARDS, .month = "2027-01", .final = true, .lines = lines, .cnt = COUNT_OF(lines)};
     (void)unused;
     report_statement(report(), &m);

@@ -6,6 +6,7 @@
     name: [prometheus, prometheus-alertmanager]
     install_recommends: false
     policy_rc_d: 101
+    lock_timeout: 600
 
 - name: Write their configurations
   ansible.builtin.template:

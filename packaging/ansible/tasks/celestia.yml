@@ -19,12 +19,33 @@
     chdir: /usr/local/bin
   changed_when: true
 
-- name: Write its unit
+- name: Install the package, which has its unit
+  ansible.builtin.include_tasks: package.yml
+  when: not machine.has_celestia_unit
+
+- name: Write its settings
   ansible.builtin.blockinfile:
-    path: /etc/systemd/system/dsdn-celestia.service
-    block: "{{ lookup('template', 'dsdn-celestia.service.j2') }}Environment=PLAYBOOK_STAMP={{ celestia_stamp }}"
+    path: /etc/dsdn/celestia.env
+    marker: "# {mark} of the playbook's settings; put your own below"
+    block: "{{ lookup('template', 'celestia.env.j2') }}PLAYBOOK_STAMP={{ celestia_stamp }}"
+    insertbefore: BOF
     create: true
-    mode: "0644"
+    mode: "0600"
+
+- name: Let the node of a new network skip the sync of old headers
+  ansible.builtin.lineinfile:
+    path: /etc/dsdn/celestia.env
+    line: DSDN_CELESTIA_SKIP_SYNC=1200 # a genesis measures the block time over the last thousand
+  when: genesis_file is not exists
+
+- name: Remove the unit that the playbook of release 0.5.0 wrote
+  ansible.builtin.shell: | # noqa: command-instead-of-module
+    set -e
+    [ -e /usr/lib/systemd/system/dsdn-celestia.service ] || { echo "the package is older than the playbook" >&2 && exit 1; }
+    systemctl disable dsdn-celestia
+    rm /etc/systemd/system/dsdn-celestia.service
+  when: machine.has_old_celestia_unit
+  changed_when: true
 
 - name: Start it
   ansible.builtin.systemd:

@@ -1,14 +1,6 @@
 ---
 # What must hold before a host gets an invitation.
 
-- name: Check that the wallet is this network's
-  ansible.builtin.assert:
-    that: not machine.has_joined or (wallet_home + '/genesis.json') is exists
-    fail_msg: >-
-      {{ inventory_hostname }} belongs to a network, but {{ wallet_home }} has none.
-      Run the playbook where that network's wallet is, or name the wallet's home in DSDN_HOME.
-    quiet: true
-
 - name: Check that the wallet expects the host
   ansible.builtin.assert:
     that: is_opening or invitation_file is exists
@@ -20,7 +12,9 @@
 
 - name: Check that the host can pay for batches
   ansible.builtin.assert:
-    that: account.utia >= 1000000
-    fail_msg: "{{ account.address }} has {{ account.utia / 1000000 }} TIA, and needs at least 1. Send it TIA, and run the playbook again."
+    that: account_utia | int >= 150000 # the fees of an idle day, and of the opening
+    fail_msg: >-
+      {{ account.address }} has {{ account_utia | int / 1000000 }} TIA, and needs at least 0.15.
+      Send 1 TIA or more to {{ (hostvars[groups.validators[0]].celestia.stdout | from_json).address }}, and run the playbook again.
     quiet: true
   when: not machine.has_joined and not is_forced

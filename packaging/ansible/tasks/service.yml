@@ -2,36 +2,37 @@
 # Gives a machine its package and its settings, and starts or restarts its service.
 
 - name: Install the package
-  when: machine.package != sums.package
-  block:
-    - name: Copy the package
-      ansible.builtin.copy:
-        src: "{{ packages[0] }}"
-        dest: /var/cache/dsdn.deb
-        mode: "0644"
+  ansible.builtin.import_tasks: package.yml
 
-    # The module apt would leave out another build of the same version.  Like it, this refuses an older version.
-    - name: Install it with apt
-      ansible.builtin.shell: | # noqa: command-instead-of-module
-        set -e
-        rm -f /var/cache/dsdn.installed
-        apt-get -q update
-        apt-get -q -y -o DPkg::Lock::Timeout=600 install --reinstall --no-install-recommends /var/cache/dsdn.deb
-        [ -x /usr/sbin/nft ] || apt-get -q -y install --no-install-recommends nftables
-        echo "{{ sums.package }} $(dpkg-query -W -f '${Version}' dsdn)" >/var/cache/dsdn.installed
-        rm /var/cache/dsdn.deb
-      environment:
-        DEBIAN_FRONTEND: noninteractive
-      changed_when: true
-
+# Of two lines for one variable the later counts, so the operator's own lines override these.
 - name: Write the settings
   ansible.builtin.blockinfile:
-    path: /etc/systemd/system/{{ service }}.service.d/playbook.conf
-    block: "{{ lookup('template', 'service.conf.j2') }}Environment=PLAYBOOK_STAMP={{ stamp }}"
+    path: /etc/dsdn/{{ role }}.env
+    marker: "# {mark} of the playbook's settings; put your own below"
+    block: "{{ lookup('template', 'service.env.j2') }}"
+    insertbefore: BOF
     create: true
-    mode: "0644"
+    mode: "0600"
 
-# Other lines of this file are the operator's, and override the settings above.
+# A host whose operator has named another Celestia node keeps that node's token.  The drop-in replaces that of release 0.5.0 as a whole.
+- name: Give a host its light node's token, and write the drop-in
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      {% if role == 'host' %}
+      if [ "$(sed -n 's/^DSDN_DA=//p' /etc/dsdn/host.env | tail -n 1)" = {{ light_node_url }} ]; then
+          install -m 600 /var/lib/dsdn-celestia/token.write /etc/dsdn/token
+      fi
+      {% endif %}
+      mkdir -p /etc/systemd/system/{{ service }}.service.d
+      cat >/etc/systemd/system/{{ service }}.service.d/playbook.conf
+    stdin: "{{ lookup('template', 'service.conf.j2') }}Environment=PLAYBOOK_STAMP={{ stamp }}"
+  changed_when: true
+
+- name: Prepare a node for images
+  ansible.builtin.include_tasks: images.yml
+  when: role == 'node'
+
 - name: Say how the machine joins
   ansible.builtin.blockinfile:
     path: /etc/dsdn/{{ role }}.env
@@ -42,7 +43,7 @@
       {% endif %}
     create: true
     mode: "0600"
-  diff: false
+  no_log: true # or the machine's journal would get the invitation
   when: not machine.has_joined or is_invited | default(false)
 
 # A host's first start lasts until the network has taken it in.

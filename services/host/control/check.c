@@ -149,9 +149,40 @@ static void check_name(struct checker *c, const char *kind, const char *text, co
     }
 }
 
+/* The port is tried where the daemon's record sends its peers, which need not be where the name leads on this machine. */
+static void check_own_port(struct checker *c, const json_t *sources, bool may_greet)
+{
+    const json_t *published = json_object_get(sources, "published"), *id = json_object_get(sources, "node_id");
+    const char *own = json_string_value(json_object_get(sources, "address")), *hidden = json_string_value(json_object_get(sources, "hidden"));
+    struct peer_name name;
+    struct ip_port address;
+    c->kind = "own port";
+    c->name = own ? own : "";
+    if (hidden) {
+        fail(c, "no address is published", hidden);
+        write_result(c, NULL);
+    }
+    if (hidden || !own || !may_greet) return;
+    if (!json_array_size(published) || peer_name_parse(own, &name, NULL)) {
+        check_name(c, c->kind, own, id);
+        return;
+    }
+    (void)dsdn_json_hex(id, name.key, 32);
+    for (size_t i = 0; i < json_array_size(published); i++) {
+        const char *text = json_string_value(json_array_get(published, i));
+        if (!text || !ip_parse(text, 0, &address)) continue;
+        if (ip_scope(&address) != IP_LOOPBACK || name.numeric || strcmp(name.host, "localhost") == 0) {
+            greet(c, &address, name.key);
+            continue;
+        }
+        fail(c, "only this machine can connect there", "the name leads to loopback here, and no peer on another machine has told the daemon its address");
+        write_result(c, &address);
+    }
+}
+
 int peers_check(const json_t *sources, struct dsdn_text *t, uint32_t *failed, struct dsdn_error *error)
 {
-    const json_t *list = json_object_get(sources, "sources"), *own = json_object_get(sources, "address");
+    const json_t *list = json_object_get(sources, "sources");
     const json_t *reach = json_object_get(sources, "reach");
     const char *state = json_string_value(json_object_get(reach, "state")), *summary = json_string_value(json_object_get(reach, "summary"));
     struct p2p_options options = {.class_ = CLASS_NONE, .without_parts = true};
@@ -170,7 +201,7 @@ int peers_check(const json_t *sources, struct dsdn_text *t, uint32_t *failed, st
     }
     /* Behind a router, a connection from this host to its public address says nothing about connections from outside. */
     bool is_untested = !state || strcmp(state, "unknown") == 0, is_direct = !is_untested && strcmp(state, "direct") == 0;
-    if (!rc && own && (is_untested || is_direct)) check_name(&c, "own port", json_string_value(own), json_object_get(sources, "node_id"));
+    if (!rc) check_own_port(&c, sources, is_untested || is_direct);
     dsdn_text_close(t, ']');
     if (!is_untested) {
         dsdn_text_member_string(t, "reach", state);

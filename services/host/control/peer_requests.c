@@ -232,6 +232,18 @@ static void write_source(const char *name, bool is_seed, struct dsdn_text *t)
     dsdn_text_close(t, '}');
 }
 
+/* The addresses of the widest scope in the daemon's record, and why its peers cannot use even those. */
+static void write_published(const struct subject *s)
+{
+    const struct peer_record *own = discovery_record(s->discovery);
+    char text[IP_TEXT_CAP];
+    open_member(s->t, "published", '[');
+    for (uint32_t i = 0; own && i < own->address_cnt && ip_scope(&own->addresses[i]) == ip_scope(own->addresses); i++)
+        dsdn_text_string(s->t, ip_format(&own->addresses[i], text));
+    dsdn_text_close(s->t, ']');
+    if (s->host->connectivity.hidden) dsdn_text_member_string(s->t, "hidden", s->host->connectivity.hidden);
+}
+
 static int answer_sources(const struct subject *s, const struct request *r, struct dsdn_error *error)
 {
     const struct p2p_options *o = &s->options;
@@ -241,6 +253,7 @@ static int answer_sources(const struct subject *s, const struct request *r, stru
     dsdn_text_member_hex(s->t, "genesis", o->genesis, 32);
     if (s->host) dsdn_text_member_hex(s->t, "node_id", o->key->public_key, 32);
     if (s->host && peers_own_address(s->host, address)) dsdn_text_member_string(s->t, "address", address);
+    if (s->host) write_published(s);
     if (s->host) p2p_write_reach(s->host->p2p, s->t);
     open_member(s->t, "sources", '[');
     for (uint32_t i = 0; s->host && (source = discovery_source(s->discovery, i)); i++) write_source(source->text, source->is_seed, s->t);

@@ -69,6 +69,7 @@ static void on_changed(void *self, const struct reach_status *s)
     struct p2p *p = self;
     char text[REACH_TEXT_CAP];
     discovery_set_routes(p->discovery, s->state == REACH_MAPPED ? s->address.port : 0, s->relays, s->relay_cnt);
+    if (s->state == REACH_DIRECT) discovery_set_reached(p->discovery, &s->address);
     bool is_fault = s->state == REACH_UNREACHABLE && is_registered(p, p->options.key->public_key);
     if (s->state != REACH_UNKNOWN) dsdn_line(p->lines, is_fault ? DSDN_WARN : DSDN_INFO, "reach", "%s", p2p_reach_text(p, text));
 }

@@ -366,6 +366,78 @@ static void the_own_address_has_the_listening_port_unless_it_names_one(void **st
     }
 }
 
+static void a_peer_sees_us_at(const char *peer, const char *seen)
+{
+    struct far *far = far_new(peer);
+    far->hello.seen = address_of(seen);
+    far->standing = standing_of(ROLE_STORAGE);
+    far_accept(far);
+}
+
+static void a_name_replaces_what_peers_see_only_for_those_who_can_use_its_addresses(void **state)
+{
+    static const char *const cases[][5] = {
+        /* the resolver's answer, the peer, what it sees, the record */
+        {"127.0.1.1", "12.0.0.1", "11.0.0.1", "11.0.0.1:9", "127.0.1.1:9"},
+        {"127.0.1.1", "10.0.0.2", "10.0.0.1", "10.0.0.1:9", "127.0.1.1:9"},
+        {"10.0.0.1", "12.0.0.1", "11.0.0.1", "11.0.0.1:9", "10.0.0.1:9"},
+        {"::1", "2001:db9::1", "2001:db8::1", "[2001:db8::1]:9", "[::1]:9"},
+        {"fd00::1", "2001:db9::1", "2001:db8::1", "[2001:db8::1]:9", "[fd00::1]:9"},
+        {"2001:db8::1", "12.0.0.1", "11.0.0.1", "[2001:db8::1]:9", "11.0.0.1:9"},
+        {NULL, "12.0.0.1", "11.0.0.1", "11.0.0.1:9"},
+        {"11.0.0.2", "12.0.0.1", "11.0.0.1", "11.0.0.2:9"},
+        {"11.0.0.2", "10.0.0.2", "10.0.0.1", "11.0.0.2:9"}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++, restart_at("::")) {
+        const struct ip_port answer = address_of(cases[i][0] ? cases[i][0] : "::");
+        name_ourselves("own.test:9");
+        wire_tick();
+        discovery_resolved(discovery, UINT32_MAX, &answer, 1, NULL);
+        a_peer_sees_us_at(cases[i][1], cases[i][2]);
+        const struct peer_record *own = discovery_record(discovery);
+        assert_int_equal(own->address_cnt, cases[i][4] ? 2 : 1);
+        for (uint32_t j = 0; j < own->address_cnt; j++) assert_true(is_at(&own->addresses[j], cases[i][3 + j]));
+        assert_null(discovery_why_hidden(discovery));
+    }
+}
+
+static void an_address_that_peers_have_reached_overrules_a_resolver_but_not_the_operator(void **state)
+{
+    (void)state;
+    for (int is_name = 0; is_name < 2; is_name++, restart_at("::")) {
+        const struct ip_port stale = address_of("11.0.0.2"), reached = address_of("11.0.0.1:9");
+        name_ourselves(is_name ? "own.test:9" : "11.0.0.2:9");
+        wire_tick();
+        if (is_name) discovery_resolved(discovery, UINT32_MAX, &stale, 1, NULL);
+        a_peer_sees_us_at("12.0.0.1", "11.0.0.1");
+        discovery_set_reached(discovery, &reached);
+        assert_int_equal(peer_record_names(discovery_record(discovery), &reached), is_name);
+    }
+}
+
+static void a_record_that_is_of_no_use_to_our_peers_has_a_reason(void **state)
+{
+    const struct ip_port loopback = address_of("127.0.1.1");
+    (void)state;
+    name_ourselves("own.test");
+    wire_tick();
+    discovery_resolved(discovery, UINT32_MAX, NULL, 0, "no such name");
+    far_stranger();
+    assert_null(discovery_why_hidden(discovery));
+    restart_at("::");
+    name_ourselves("own.test");
+    wire_tick();
+    a_peer_sees_us_at("12.0.0.1", "::");
+    assert_null(discovery_why_hidden(discovery)); /* the first lookup is under way */
+    discovery_resolved(discovery, UINT32_MAX, NULL, 0, "no such name");
+    assert_non_null(strstr(discovery_why_hidden(discovery), "does not resolve"));
+    discovery_resolved(discovery, UINT32_MAX, &loopback, 1, NULL);
+    assert_non_null(strstr(discovery_why_hidden(discovery), "leads to a loopback or private address"));
+    restart_at("127.0.0.1");
+    a_peer_sees_us_at("12.0.0.1", "11.0.0.1");
+    assert_non_null(strstr(discovery_why_hidden(discovery), "listens only on loopback"));
+}
+
 static void the_own_record_changes_when_the_own_name_loses_an_address(void **state)
 {
     struct ip_port addresses[PEER_RECORD_ADDRESSES + 1];
@@ -434,6 +506,9 @@ int main(void)
         TEST(a_reset_draws_a_new_secret_and_forgets_the_anchors),
         TEST(required_roles_follow_the_log_and_the_first_link_is_timed),
         TEST(the_own_address_has_the_listening_port_unless_it_names_one),
+        TEST(a_name_replaces_what_peers_see_only_for_those_who_can_use_its_addresses),
+        TEST(an_address_that_peers_have_reached_overrules_a_resolver_but_not_the_operator),
+        TEST(a_record_that_is_of_no_use_to_our_peers_has_a_reason),
         TEST(the_own_record_changes_when_the_own_name_loses_an_address),
         TEST(the_pause_of_a_static_peer_starts_again_after_a_link_of_30_seconds),
         TEST(a_seed_wants_no_more_links_after_slow_dials_have_answered),

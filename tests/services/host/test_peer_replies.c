@@ -711,6 +711,17 @@ static void only_a_partition_replaces_another_reason(void **unused)
     }
 }
 
+static void a_daemon_that_publishes_no_address_is_not_ready_and_says_why(void **unused)
+{
+    (void)unused;
+    host.connectivity.partition.state = PARTITION_CONNECTED;
+    host.connectivity.hidden = "the cause";
+    host_connectivity_health(&host);
+    assert_string_equal(host.health.code, "NO_ADDRESS");
+    assert_has(host.health.message, "publishes no address that its peers can reach: the cause");
+    assert_has(ask("sources"), "'hidden':'the cause'");
+}
+
 static void a_daemon_lists_the_sources_that_were_added(void **unused)
 {
     (void)unused;
@@ -825,6 +836,7 @@ int main(void)
         TEST(each_metric_has_its_own_counter),
         TEST(the_detector_gets_a_view_every_second),
         TEST(only_a_partition_replaces_another_reason),
+        TEST(a_daemon_that_publishes_no_address_is_not_ready_and_says_why),
         TEST(a_daemon_lists_the_sources_that_were_added),
         TEST(links_show_their_way_and_who_ended_them),
         TEST(the_book_of_a_home_is_where_its_settings_say),

@@ -162,6 +162,18 @@ static void the_own_port_is_tried_unless_it_is_behind_a_router(void **unused)
     }
 }
 
+static void the_own_port_is_tried_where_it_is_published_and_loopback_is_no_answer_to_a_name(void **unused)
+{
+    static const char format[] = "{s:s,s:[s],s:s*}";
+    assert_has(check(json_pack(format, "address", "own.test:4", "published", "11.0.0.3:4", "hidden", NULL), 0),
+               "'name':'own.test:4','address':'11.0.0.3:4','ok':true");
+    assert_has(check(json_pack(format, "address", "own.test:4", "published", "127.0.1.1:4", "hidden", NULL), 1),
+               "'address':'127.0.1.1:4','ok':false,'failure':'only this machine");
+    check(json_pack(format, "address", "localhost:4", "published", "127.0.0.1:4", "hidden", NULL), 0);
+    assert_has(check(json_pack(format, "address", "10.0.0.3:4", "published", "10.0.0.3:4", "hidden", "why"), 1),
+               "'failure':'no address is published: why'");
+}
+
 static void a_source_that_is_no_seed_is_a_static_peer(void **unused)
 {
     assert_has(check(json_pack("{s:[{s:s,s:b}]}", "sources", "name", "127.0.0.2", "seed", 0), 0),
@@ -175,6 +187,7 @@ int main(void)
         TEST(the_first_cause_of_a_failure_is_reported),
         TEST(eight_addresses_of_a_seed_are_tried),
         TEST(the_own_port_is_tried_unless_it_is_behind_a_router),
+        TEST(the_own_port_is_tried_where_it_is_published_and_loopback_is_no_answer_to_a_name),
         TEST(a_source_that_is_no_seed_is_a_static_peer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -57,6 +57,7 @@ static struct {
     struct peer_record record;
     struct beacon_status beacon;
     struct reach_status reach;
+    struct ip_port reached;
     struct ip_port bound;
     bool obstructed;
     struct dht_lookup lookups[LOOKUPS_MAX];
@@ -134,6 +135,12 @@ INSTEAD(void, discovery_set_routes,
 {
     (void)d, (void)relays;
     note("port %u and %u relays;", outer_port, relay_cnt);
+}
+
+INSTEAD(void, discovery_set_reached, (struct discovery * d, const struct ip_port *address))
+{
+    (void)d;
+    mock.reached = *address;
 }
 
 INSTEAD(const struct reach_status *, reach_status, (const struct reach *r))

@@ -1,6 +1,7 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=discovery_open --wrap=beacons_new --wrap=routing_new
  * --wrap=soft_open --wrap=reach_open --wrap=dht_open --wrap=heights_new --wrap=proof_files_open
  * --wrap=follower_state --wrap=swarm_next --wrap=discovery_record --wrap=discovery_set_routes
+ * --wrap=discovery_set_reached
  * --wrap=reach_status --wrap=dht_announce --wrap=dialer_set_finder --wrap=dht_find_service
  * --wrap=dht_find_record --wrap=dht_result --wrap=dht_release --wrap=dial_add_address
  * --wrap=dial_add_relay */
@@ -100,6 +101,8 @@ static void each_state_of_reach_has_its_routes_and_its_sentence(void **unused)
         mock.reach.relay_cnt = cases[i].relay_cnt;
         given.reach.changed(p2p, &mock.reach);
         assert_notes(cases[i].routes);
+        assert_int_equal(mock.reached.port, cases[i].state == REACH_DIRECT ? 7 : 0);
+        mock.reached.port = 0;
         assert_has(said, "'level':'info','component':'reach','message':'%s", cases[i].line);
         assert_int_equal(given.dht.reachable(p2p), cases[i].dht_port);
     }

@@ -1,6 +1,7 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=discovery_open --wrap=beacons_new --wrap=routing_new
  * --wrap=soft_open --wrap=reach_open --wrap=dht_open --wrap=heights_new --wrap=proof_files_open
  * --wrap=follower_state --wrap=swarm_next --wrap=discovery_record --wrap=discovery_set_routes
+ * --wrap=discovery_set_reached
  * --wrap=reach_status --wrap=dht_announce --wrap=dialer_set_finder --wrap=discovery_satisfy
  * --wrap=discovery_insist --wrap=beacons_status --wrap=routing_is_obstructed */
 /* What the parts of a p2p tell the protocols about the options and the state. */
