@@ -358,11 +358,10 @@ gateway() {
 }
 
 s3() { # the user's S3 gateway, whose space gets 10,000 tokens
-    local space
     [ -s "$dev/s3.port" ] || free_port >"$dev/s3.port"
     if [ ! -s "$dev/s3.env" ]; then
-        space=$("$bin/dsdn" s3 init --home "$dev/user" --no-fund --quiet)
-        "$bin/dsdn" pay --home "$dev/user" --quiet --yes "$space" 10000 >/dev/null
+        "$bin/dsdn" s3 init --home "$dev/user" --no-fund --quiet >/dev/null
+        "$bin/dsdn" bucket fund 10000 --home "$dev/user" --quiet >/dev/null
         (umask 077; "$bin/dsdn" s3 key add dev --admin --home "$dev/user" --endpoint "http://127.0.0.1:$(cat "$dev/s3.port")" | grep '^export AWS_' >"$dev/s3.env")
     fi
     launch s3 "$bin/dsdn-s3" --data "$dev/user/s3" --poll $poll_ms --listen "127.0.0.1:$(cat "$dev/s3.port")"
