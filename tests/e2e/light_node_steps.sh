@@ -23,7 +23,7 @@ halt() { # NODE...
         unset "launcher[$name]"
     done
 }
-account() { # NODE ACTION ADDRESS...
+with_account() { # NODE ACTION ADDRESS...
     python3 "$tests_folder/../packaging/ansible/files/celestia_account.py" --port "${rpc_port[$1]}" --token-file "pilot-$1/token.write" \
         "$2" "$patience" "${@:3}"
 }
@@ -32,8 +32,8 @@ height_at() { # NODE METHOD
         -d '{"jsonrpc":"2.0","id":1,"method":"'"$2"'","params":[]}' "http://127.0.0.1:${rpc_port[$1]}" | jq -ern input.result.header.height 2>/dev/null
 }
 has_height() { (($(height_at "$1" header.LocalHead || echo 0) >= $2)); } # NODE HEIGHT
-has_funds() { account a synced | jq -e ".utia >= $1" >/dev/null; }      # UTIA
-level() { ends "$1" account a level "${address[@]}"; }                  # STATUS
+has_funds() { with_account a synced | jq -e ".utia >= $1" >/dev/null; }      # UTIA
+level() { ends "$1" with_account a level "${address[@]}"; }                  # STATUS
 are_level() { # UTIA: all have that, but for the fees
     jq -e --arg a "${address[a]}" --argjson share "$1" \
         '.balances | (del(.[$a]) | [.[] | . - $share | fabs < 5000] == [true, true]) and .[$a] <= $share and .[$a] > $share - 20000' out >/dev/null ||
@@ -48,10 +48,10 @@ first_day() {
     [ "$(height_at c header.Tail)" = 1 ] || fail "a node has skipped the sync without leave"
     for name in a b; do launch $name DSDN_CELESTIA_SKIP_SYNC=$kept; done
     for name in a b c; do
-        ends 0 account $name synced
+        ends 0 with_account $name synced
         address[$name]=$(jq -r .address out)
     done
-    ends 0 account a address
+    ends 0 with_account a address
     says "\"${address[a]}\""
     tail=$(height_at a header.Tail)
     ((tail >= 2 * kept)) || fail "the sync was not skipped: the oldest header is $tail"
@@ -63,7 +63,7 @@ first_day() {
     nowhere "the account's secret words are in the log" MNEMONIC -- pilot-a.log
     halt a
     launch a DSDN_CELESTIA_SKIP_SYNC=$kept
-    ends 0 account a synced
+    ends 0 with_account a synced
     [ "$(height_at a header.Tail)" = "$tail" ] || fail "a restart has moved the oldest header"
 
     # The payer's node has started before its account existed.
@@ -100,7 +100,7 @@ chain_is_reset() {
     halt a b c
     reset_chain
     launch a DSDN_CELESTIA_SKIP_SYNC=$kept
-    ends 0 account a synced
+    ends 0 with_account a synced
     says "{\"address\": \"${address[a]}\", \"chain\": \"$chain\", \"utia\": 0}"
     [ "$(ls -A pilot-a/headers)" = "$old"$'\n'"$chain" ] || fail "the chains do not have a store each: $(ls -A pilot-a/headers)"
     halt a
@@ -108,7 +108,7 @@ chain_is_reset() {
     # The store of release 0.5.0 has its headers in place of the link.
     rm pilot-a/store/data && mv "pilot-a/headers/$chain" pilot-a/store/data && : >pilot-a/store/data/mark
     launch a
-    ends 0 account a synced
+    ends 0 with_account a synced
     [ -e "pilot-a/headers/$chain/mark" ] || fail "the headers of an older store are lost"
     halt a
 }

@@ -22,10 +22,10 @@ download_images() { # outside the lab
 bring_images() {
     local name files
     mkdir -p shared/images/files
-    files=$(build_images) && xargs -d '\n' cp -t shared/images/files <<<"$files" && cp -r "$XDG_CACHE_HOME/dsdn/images/recipes" shared/images ||
+    files=$(build_images) && xargs -d '\n' cp -p -t shared/images/files <<<"$files" && cp -r "$XDG_CACHE_HOME/dsdn/images/recipes" shared/images ||
         fail "the bases are not in the cache"
     chmod -R a+rX shared/images
-    does "mkdir -p ~/.cache/dsdn; cp -r /shared/images ~/.cache/dsdn"
+    does "mkdir -p ~/.cache/dsdn; cp -r --preserve=timestamps /shared/images ~/.cache/dsdn" # the cache drops a file with another date
     ! at node1 'grep -w memory /sys/fs/cgroup/cgroup.controllers | grep -qw pids' || return 0
     is_emulated=1
     echo "the machines have no cgroup for the sandbox, so the nodes use emulation"
