@@ -163,6 +163,7 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     if (!rc && is_own_invoice) rc = wallet_name_parts(s.client, &m, error);
     if (!rc && own.csv) rc = statement_write_csv(&m, stdout, error);
     if (!rc && (!own.csv || o->json)) report_statement(&r, &m);
+    fflush(stdout); /* the notices come last */
     if (!rc && is_own_invoice) wallet_point_to_spaces(s.client, &m);
     statement_free(&m);
     return session_close(&s, rc);

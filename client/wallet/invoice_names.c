@@ -103,6 +103,5 @@ static void point_to_space(void *self, uint32_t number, const uint8_t key[32])
 
 void wallet_point_to_spaces(const struct dsdn *a, const struct statement *invoice)
 {
-    fflush(stdout);
     client_spaces_each(a, point_to_space, &(struct naming){.client = a, .invoice = invoice});
 }

@@ -4,13 +4,14 @@
 does "cp /shared/first/* .; $(command_with 'apt install' | sed 's/apt install/& -y/'); $(command_with 'cp /usr/share')"
 is_refused "Replace each example.org"
 for n in 1 2 3; do founders[n]=$(dsdn key "founder$n.key"); done
+short=$(echo --parameter={ring_wait_ms=0,validator_epoch_ms=1000,ceremony_ms=40000,complaint_ms=5000})
 edit_inventory "/node4/d
 s/\.example\.org:/.lab:/
 /- tls:/d; s/- celestia-testnet.*/- 11.0.0.1:9090\n      - 11.0.0.1:9091/
 s/KEY1/${founders[1]}/; s/KEY2/${founders[2]}/; s/KEY3/${founders[3]}/
 s/ansible_user: root.*/ansible_user: admin\n    ansible_become: true\n    ansible_become_password: $sudo_password/
 /email_configs:/,/auth_password/c\\      webhook_configs: [{url: 'http://11.0.0.1:8080$hook_path', http_config: {authorization: {credentials: '$hook_token'}}}]
-s/dsdn_create_options: \"\"/dsdn_create_options: --unsafe --parameter ring_wait_ms=0 --parameter validator_epoch_ms=1000/
+s/dsdn_create_options: \"\"/dsdn_create_options: --unsafe $short/
 s/^\(validators\|spare\):/&\n  vars: {dsdn_options: --idle 10000}/"
 bring_images
 

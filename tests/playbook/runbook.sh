@@ -8,7 +8,7 @@ blocks_of_runbook() { # prints ANCHOR.NUMBER of each block of commands; with suc
         /^```sh$/ { inside = 1; name = title "." ++n; if (!wanted) print name }' "$runbook"
 }
 : >covered
-not_run() { printf '%s\n' "$@" >>covered; } # BLOCK...
+leave_out() { printf '%s\n' "$@" >>covered; } # BLOCK...
 
 # follow BLOCK MACHINE TEXT [NAME=VALUE...]: each command succeeds, and the output has the text.
 follow() {
@@ -37,9 +37,9 @@ follow a-node-is-not-active.1 node1 dsdn-node
 follow data-is-damaged.1 node1 ""
 follow the-coordinators-machine-is-lost.1 node1 dsdnticket
 must v2 "$(blocks_of_runbook self-dealing-is-suspected.1 | sed 's/self-dealing/dsdn-host/')" SERVICE=dsdn-host
-not_run self-dealing-is-suspected.1 # it finds nothing here, so the line above looks for another word
+leave_out self-dealing-is-suspected.1 # it finds nothing here, so the line above looks for another word
 for block in see-the-whole-network.1 replicas-are-unavailable.1 the-network-has-no-margin.1 a-small-stake-could-stop-the-network.1; do
-    [ "$(blocks_of_runbook $block)" = "dsdn network status" ] && not_run $block
+    [ "$(blocks_of_runbook $block)" = "dsdn network status" ] && leave_out $block
 done
 at v2 "dsdn network status" >out 2>&1
 says "validators    "
@@ -74,7 +74,7 @@ follow a-disk-is-lost.4 node1 ""
 await_ready node1
 
 # These are for programs that a pilot does not have, for the wallet, or for a fault that only the drill causes.
-not_run celestia-is-unavailable.{1,2} the-chain-was-reset.1 the-coordinators-machine-is-lost.2 a-backup-was-restored.1 \
+leave_out celestia-is-unavailable.{1,2} the-chain-was-reset.1 the-coordinators-machine-is-lost.2 a-backup-was-restored.1 \
     an-s3-gateway-cannot-commit.1 a-mirror-cannot-write.1 a-node-is-not-active.2 the-sequencer-is-overdue.1 the-clock-is-wrong.1 \
     a-disk-is-lost.{2,3} a-key-is-used-twice-or-stolen.1
 diff <(blocks_of_runbook | sort) <(sort -u covered) || fail "this part and the runbook have different blocks"

@@ -78,5 +78,6 @@ pack_dsdn() {
     package=$(cd packages && echo dsdn_*.deb)
     mv "packages/$package" shared/first && rm -r packages && cp "shared/first/$package" shared/second
     dpkg-deb --control "shared/first/$package" control && sed -i '1a Build: second' control/control
-    tar -czf control.tar.gz -C control . && ar r "shared/second/$package" control.tar.gz || fail "no second package"
+    tar -czf control.tar.gz -C control . && ar d "shared/second/$package" control.tar.zst &&
+        ar rb data.tar.zst "shared/second/$package" control.tar.gz || fail "no second package"
 }
