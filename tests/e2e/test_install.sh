@@ -38,8 +38,8 @@ readelf -d moved/bin/* moved/libexec/dsdn/* | grep -E 'R(UN)?PATH' && fail "inst
 succeeds moved/bin/dsdn-replay generate --seed 1 --events 2000 -o log.dsdn
 succeeds moved/bin/dsdn-replay --verify log.dsdn --require authorised
 for unit in moved/lib/systemd/system/*.service; do
-    program=$(sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' "$unit")
-    [[ -x moved/bin/$program || $program = celestia ]] || fail "$unit starts $program, which is not there"
+    program=$(sed -nE 's|^ExecStart=python3 /usr/([^ ]*).*|\1|p; s|^ExecStart=([^ ]*).*|bin/\1|p' "$unit")
+    [ -x "moved/$program" ] || fail "$unit starts $program, which is not there"
 done
 [ -f moved/lib/systemd/system/dsdn-audit.timer ] || fail "the timer of the daily audit is not installed"
 
