@@ -6,7 +6,7 @@ does "$(command_with 'dsdn-host replace')" LOST=v1.lab SPARE=spare.lab
 says "protected again"
 
 rent spare2
-validators=(v2 v3 v4 spare) servers=(gateway "${nodes[@]}" spare2 v2 v3 v4 spare)
+validators=(spare v2 v3 v4) servers=(gateway "${nodes[@]}" spare2 spare v2 v3 v4)
 edit_inventory 's/^    spare\.lab:/    spare2.lab:/; t; s/^    v1\.lab:/    spare.lab:/'
 play celestia
 
