@@ -35,7 +35,7 @@ all:
     dsdn_create_options:
     vault_bot: "123:MARKER-of-the-bot"
     dsdn_alert_receiver:
-      email_configs: [{to: owner@pilot.test, auth_password: 'p{#é "MARKER" #}\\ &', text: "🔥 {{ .Status }}"}]
+      email_configs: [{to: owner@pilot.test, auth_password: 'p{#é "MARKER" #}\\ &', text: "🔥 {{ .Status }}", html: "{{ if .Alerts }}!{{ end }}"}]
       telegram_configs: [{bot_token: "{{ vault_bot }}", chat_id: 1}]
       webhook_configs: [{url: "https://hooks.test/MARKER-of-the-path?key={{ lookup('env', 'HOOK_KEY') }}"}]
 validators:
@@ -43,22 +43,24 @@ validators:
     v1.test: {dsdn_options: '--history-from https://me:MARKER-of-a-url@history.test --name "\$a %b"'}
     v2.test:
     v3.test:
-    v4.test:
+    v4.test: null
 gateways:
   hosts:
     gateway.test:
+  vars: {dsdn_options: '--token "in quotes, MARKER"'}
 END
 
 # ---- files that Ansible reads in part, or not at all ----
 sed 's/^    v2/\tv2/' good.yml >tab.yml
 is_refused tab.yml pilot
 says "tab.yml, line 22: this is not YAML"
-sed 's/sudo-MARKER/!MARKER/; s/v2.test:/& --zone MARKER/; s/v4.test/v3.test/; $a nodes:\n  host:\n    node1.test:' good.yml >skipped.yml
+sed 's/sudo-MARKER/!MARKER/; s/v2.test:/& --zone MARKER/; s/v4.test/v3.test/; s/chat_id: 1/&, password: a,MARKER/; $a nodes:\n  host:\n    node1.test:' good.yml >skipped.yml
 is_refused skipped.yml report
 says "line 5: a value that begins with ! needs quotes"
+says "line 17: a name has no value"
 says "line 22: expected the machine's settings"
 says "line 24: v3.test is there twice"
-says "line 29: a group has only hosts, vars and children, but not host"
+says "line 30: a group has only hosts, vars and children, but not host"
 is_refused absent.yml celestia
 says "There is no file $work/absent.yml"
 
@@ -85,6 +87,11 @@ for fault in "dsdn_create_option in the group all is not a setting. Do you mean 
     says "$fault"
 done
 
+sed 's/"{{ vault_bot }}"/"{{ bot }}"/; s/v2.test:/& {dsdn_alert_receiver: {webhok_configs: [{url: MARKER}]}}/' good.yml >receivers.yml
+is_refused receivers.yml check
+says "has Jinja in bot_token, which is not expanded"
+says "has webhok_configs, which Alertmanager does not know"
+
 # ---- options that would make a run do nothing ----
 for option in "--limit v1.test" "--skip-tags all"; do
     # shellcheck disable=SC2086
@@ -97,7 +104,7 @@ cat >bin/ssh <<'END'
 #!/bin/sh
 cat >&2 <<'TEXT'
 Post "https://api.test/bot123:MARKER-of-the-bot/send" bot123%3AMARKER-of-the-bot sudo-MARKER me:MARKER-of-a-url
-https://operator:MARKER-of-a-machine@celestia.test
+https://operator:MARKER-of-a-machine@celestia.test --token in quotes, MARKER
 p{#é "MARKER" #}\ & "p{#\u00e9 \"MARKER\" #}\\ \u0026" /MARKER-of-the-path MARKER-of-the-environment `123:MARKER...`
 dsdninvitemarkermarkermarkermarker dsdnticketmarkermarkermarkermarker eyJhbGci.MARKER.MARKER for owner@pilot.test
 TEXT

@@ -18,23 +18,30 @@ def pairs(node: yaml.Node) -> list[tuple[yaml.Node, yaml.Node]]:
     return node.value if isinstance(node, yaml.MappingNode) else []
 
 
-def misread(node: yaml.Node) -> Iterator[Finding]:
+def lacks_colon(key: yaml.Node, value: yaml.Node) -> bool:
+    """Such a key may be the rest of a password, as in `{password: one,two}`."""
+    return ":" not in key.end_mark.buffer[key.end_mark.pointer : value.start_mark.pointer]
+
+
+def misread(node: yaml.Node, has_names: bool = False) -> Iterator[Finding]:
     if not node.tag.startswith("tag:yaml.org,") and node.tag not in ("!vault", "!unsafe"):
         yield node, "a value that begins with ! needs quotes"
     seen = set()
     for key, value in pairs(node):
         if not isinstance(key, yaml.ScalarNode):
             yield key, "a value that begins with { needs quotes"
+        elif not has_names and lacks_colon(key, value) and not value.value:
+            yield key, "a name has no value. Put a blank after each colon, and quotes around a value with a comma or a brace"
         elif key.value in seen:
             yield key, f"{shown(key.value)} is there twice"
         seen.add(str(key.value))
-        yield from misread(value)
+        yield from misread(value, key.value in ("hosts", "children"))
     for item in node.value if isinstance(node, yaml.SequenceNode) else ():
         yield from misread(item)
 
 
 def not_mapping(node: yaml.Node, what: str) -> Iterator[Finding]:
-    if node.value and not isinstance(node, yaml.MappingNode):
+    if node.value and not node.tag.endswith(":null") and not isinstance(node, yaml.MappingNode):
         yield node, f"expected {what}, each as `NAME:`. Check the colons and the indentation"
 
 

@@ -24,6 +24,12 @@ OWN_PREFIX = "vault_"
 COMMAND_LINE = "on the command line"
 REFERENCE = re.compile(r"""\{\{\s*(?:(vault_\w+)|lookup\(\s*['"](?:ansible\.builtin\.)?env['"]\s*,\s*['"](\w+)['"]\s*\))\s*\}\}""")
 JINJA = re.compile(r"\{[{%#]")
+# Jinja that would reach Alertmanager as it is. A lone word is a variable, unless Alertmanager's own templates have it.
+UNEXPANDED = re.compile(r"\{\{\s*(lookup|query|vault_|(?!(end|else|break|continue|now)\b)[A-Za-z_]\w*\s*(\||\}\}))|\{%\s*raw")
+RECEIVERS = re.compile(
+    r"(discord|email|incidentio|jira|mattermost|msteams|msteamsv2|opsgenie|pagerduty|pushover|rocketchat|slack|sns|telegram"
+    r"|victorops|webex|webhook|wechat)_configs"
+)
 MACHINE = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*")
 
 
@@ -126,6 +132,7 @@ def receiver(value: Any) -> dict[str, Any]:
     require(isinstance(value, dict) and value, example)
     for kind, entries in value.items():
         require(kind.endswith("_configs") and isinstance(entries, list) and entries, example)
+        require(RECEIVERS.fullmatch(kind), f"has {shown(kind)}, which Alertmanager does not know")
         require(all(isinstance(entry, dict) for entry in entries), example)
     for key, leaf in leaves(value):
         require(re.fullmatch(r"[\w-]+", key), f"has the key {shown(key)}, which lacks a blank after its colon")
@@ -134,7 +141,7 @@ def receiver(value: Any) -> dict[str, Any]:
         is_text = re.search("(password|secret|token|key|credentials)$", key)
         require(isinstance(leaf, str if is_text else str | int | float), f"needs quotes around the value of {key}")
         require("example.org" not in str(leaf), "is still the example. Replace each example.org in the inventory")
-        require(not re.search(r"\{\{\s*(lookup|query|vault_)|\{%\s*raw", str(leaf)), f"has Jinja in {key}, which is not expanded")
+        require(not UNEXPANDED.search(str(leaf)), f"has Jinja in {key}, which is not expanded; a variable's name begins with {OWN_PREFIX}")
     return dict(value)
 
 

@@ -19,7 +19,7 @@ FORMS = (
 HARMLESS_KEYS = re.compile(r"to|from|smarthost|hello|channel|type|parse_mode|subject|title|text|html|message|\w+_file")
 # Short values of these are words such as `dsdn`, without which the output would be unreadable. A long one may be a token.
 NAME_KEYS, NAME_MAX = re.compile(r"(auth_)?username|source|client|group|class|component|severity|priority|tags|color|sound"), 15
-SECRET_OPTION = re.compile(r"--[\w.-]*(?:token|password|secret|key|invitation)[= ]+(\S+)", re.IGNORECASE)
+SECRET_OPTION = re.compile(r"""--[\w.-]*(?:token|password|secret|key|invitation)[= ]+("[^"]*"|'[^']*'|\S+)""", re.IGNORECASE)
 URL = re.compile(r"\w+://(?:(?P<login>\S*)@)?(?P<host>[^/?#\s]*)(?P<rest>\S*)")
 
 
@@ -45,7 +45,8 @@ def secret_values(inventory: Inventory) -> Iterator[str]:
                     continue
                 yield from url_secrets(leaf)
                 if kind == "options":
-                    yield from SECRET_OPTION.findall(" ".join(leaf.split()))
+                    # The program gets the value without its quotes.
+                    yield from (value.strip("\"'") for value in SECRET_OPTION.findall(" ".join(leaf.split())))
                 elif kind == "password" or (kind == "receiver" and not is_harmless(key, leaf)) or entry.name.startswith("vault_"):
                     yield from leaf.splitlines()
 
