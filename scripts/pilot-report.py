@@ -9,6 +9,7 @@ from __future__ import annotations
 import argparse
 import json
 import re
+import subprocess
 import sys
 from collections.abc import Iterable
 from dataclasses import asdict, astuple, dataclass
@@ -91,19 +92,33 @@ def show(report: dict[str, Any], arguments: argparse.Namespace) -> None:
     print(f"or their compute minutes: {report['compute_minutes']:.1f} of {arguments.minutes:g}")
     print("the targets are met" if report["met"] else "the targets are not met")
 
+def public_key(account: str) -> str:
+    """Customers tell their addresses, and `dsdn address` checks those."""
+    if re.fullmatch(r"[0-9a-f]{64}", account.lower()):
+        return account.lower()
+    if not account.lower().startswith("dsdn1"):
+        raise argparse.ArgumentTypeError("expected NAME=ACCOUNT,... with addresses, or public keys of 64 hex digits")
+    try:
+        answer = json.loads(subprocess.run(["dsdn", "address", account, "--json"], capture_output=True, check=False).stdout)
+    except OSError:
+        raise argparse.ArgumentTypeError("an address needs dsdn on the PATH") from None
+    if not answer["summary"]["ok"]:
+        raise argparse.ArgumentTypeError(f"{account}: {answer['summary']['error']['cause']}")
+    return str(answer["details"]["public_key"])
+
 def pilot(text: str) -> tuple[str, list[str]]:
     name, _, keys = text.partition("=")
-    if not name or not re.fullmatch(r"[0-9a-f]{64}(,[0-9a-f]{64})*", keys.lower()):
-        raise argparse.ArgumentTypeError("expected NAME=KEY,... with public keys of 64 hex digits")
-    return name, keys.lower().split(",")
+    if not name:
+        raise argparse.ArgumentTypeError("expected a name before the =")
+    return name, [public_key(account) for account in keys.split(",")]
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("source", help="an archive, a log directory or a daemon's data directory")
     parser.add_argument("--genesis", metavar="FILE", help="the genesis that the log must have, or its hash")
     parser.add_argument("--require", metavar="LEVEL", help="as for dsdn-replay; `authorised` accepts a log without Celestia's proofs")
-    parser.add_argument("--pilot", type=pilot, action="append", default=[], metavar="NAME=KEY,...",
-                        help="a pilot and its accounts; may be repeated (default: each account is a pilot)")
+    parser.add_argument("--pilot", type=pilot, action="append", default=[], metavar="NAME=ACCOUNT,...",
+                        help="a pilot and its addresses or public keys; may be repeated (default: each account is a pilot)")
     parser.add_argument("--pilots", type=int, default=3, metavar="N", help="pilots required (3)")
     parser.add_argument("--gb", type=float, default=100, help="encrypted GB that each must store (100)")
     parser.add_argument("--minutes", type=float, default=1000, help="or else compute minutes of all together (1000)")
