@@ -4,6 +4,7 @@
 
 #include "views/tokens.h"
 #include "views/reasons.h"
+#include "roles/book/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/disputes/queries.h"
 #include "roles/dsdn.h"
@@ -22,6 +23,7 @@ enum step {
     BEGAN_COMPUTING,
     MADE_STORAGE,
     MADE_COMPUTING,
+    MADE_SLOT,
     VOUCHED,
     SIGNED,
     SIGNED_BY_SEATS,
@@ -92,6 +94,8 @@ static const struct {
                       "node menagih sewa %s token; dari situ kuitansi ini dibuat"},
     [MADE_COMPUTING] = {"made", "the resources used cost %s tokens, which created the receipt",
                         "pemakaiannya bernilai %s token; dari situ kuitansi ini dibuat"},
+    [MADE_SLOT] = {"made", "node %s billed %s tokens for hours of the slot %s, which %s has rented",
+                   "node %s menagih %s token untuk jam sewa slot %s, yang disewa oleh %s"},
     [VOUCHED] = {"vouched", "committee member %s approved it in advance",
                  "anggota komite %s menyetujuinya lebih dahulu"},
     [SIGNED] = {"signed", "the sequencer of epoch %s signed it", "otoritas epoch %s menandatanganinya"},
@@ -371,6 +375,9 @@ void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint
     if (!was->made_ms && dsdn_receipt_pooled(r)) {
         tell(m, BEGAN_POOLED, r->since_ms, key(&w, 0, r->node), date(&w, r->since_ms));
         tell(m, MADE_POOLED, r->made_ms, units(&w, 0, reward));
+    } else if (!was->made_ms && !storage && dsdn_contract_find(s, r->workload) != DSDN_NO_ROW) {
+        tell(m, MADE_SLOT, r->made_ms, key(&w, 0, r->node), units(&w, 0, reward), key(&w, 1, r->workload),
+             key(&w, 2, r->payer));
     } else if (!was->made_ms) {
         tell(m, storage ? BEGAN_STORAGE : BEGAN_COMPUTING, r->since_ms, key(&w, 0, r->node),
              key(&w, 1, r->payer), date(&w, r->since_ms));

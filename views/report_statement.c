@@ -605,12 +605,15 @@ static int write_row(struct csv *c, const char *kind_name, const struct statemen
     return records_row(&c->records, &c->text, cells, error);
 }
 
-static int write_position(struct csv *c, const char *name, const struct statement_position *p, uint64_t time_ms, struct dsdn_error *error)
+static int write_position(struct csv *c, const char *name, const struct statement_position *p, uint64_t time_ms, const char *mark,
+                          struct dsdn_error *error)
 {
+    struct statement_line line = {.kind = STATEMENT_KINDS, .time_ms = time_ms};
+    (void)snprintf(line.text, sizeof line.text, "%s", mark);
     c->balance = p->balance;
     c->held = held_of(p);
     if (c->sheet->type != STATEMENT_INVOICE) return DSDN_OK;
-    return write_row(c, name, &(struct statement_line){.kind = STATEMENT_KINDS, .time_ms = time_ms}, error);
+    return write_row(c, name, &line, error);
 }
 
 int statement_write_csv(const struct statement *m, FILE *out, struct dsdn_error *error)
@@ -622,9 +625,9 @@ int statement_write_csv(const struct statement *m, FILE *out, struct dsdn_error 
     for (size_t k = 0; !rc && k <= m->part_cnt; k++) {
         c.is_part = k != 0;
         c.sheet = k ? &m->parts[k - 1] : m;
-        rc = write_position(&c, "opening", &c.sheet->opening, m->start_ms, error);
+        rc = write_position(&c, "opening", &c.sheet->opening, m->start_ms, "", error);
         for (size_t i = 0; !rc && i < c.sheet->cnt; i++) rc = write_row(&c, kinds[c.sheet->lines[i].kind].name, &c.sheet->lines[i], error);
-        if (!rc) rc = write_position(&c, "closing", &c.sheet->closing, m->until_ms, error);
+        if (!rc) rc = write_position(&c, "closing", &c.sheet->closing, m->until_ms, m->final ? "" : "not final", error);
     }
     dsdn_text_free(&c.text);
     return records_close(&c.records, rc, error);

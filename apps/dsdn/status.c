@@ -263,6 +263,8 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     if (rc != DSDN_E_NOT_FOUND) return rc;
     bool is_node = client_node_is_abbreviated(what) && !client_node_expand(session_state(s), NULL, what, id, NULL);
     rc = is_node ? DSDN_OK : client_workloads_receipt(s->client, what, id, error);
+    if (rc == DSDN_E_NOT_FOUND && client_node_is_abbreviated(what))
+        return dsdn_fail(error, rc, "\"%s\" is no node, and none of your files, workloads, receipts or contracts; for those of others, give all 64 digits of the ID", what);
     if (rc && (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id))) return rc;
     if ((rc = print_health(s, id, error))) return rc;
     if (report_slot(session_report(s), id)) {

@@ -62,16 +62,23 @@ public="$public | del(.address)" agree own auditor
 refuses 1 "--account" dsdn-replay invoice dev/coordinator --require authorised --account "$owner,nobody"
 ends 0 dsdn invoice "${period[@]}" --csv
 grep -q '^[^,]*,part_storage,.*,GiB-month,0.66666666,[0-9a-f]\{32\},album,' out || fail "no row for the bucket: $(<out)"
+ends 0 dsdn invoice --from 2020-01-01 --to 2999-01-01 --csv
+grep -q '^[^,]*,closing,.*,not final,' out || fail "an open period has no mark: $(grep closing out)"
+ends 0 dsdn invoice 2020-01 --csv
+! grep "not final" out || fail "a closed period has the mark"
+refuses 2 "give all 64 digits" dsdn why "$(jq -r '.runs[1].run[:16]' own)" --home dev/operator
 
 # ---- the forecast and the pilot's report ----
 forecast_agrees() {
     [ "$(dsdn rent --json 2>err | jq .details.funds.rent_per_month)" = "$(dsdn invoice --json "${accountant[@]}" 2>err | jq .details.grand_balances.rent_per_month)" ]
 }
 await forecast_agrees || fail "the forecast is not the invoice's: $(dsdn rent)"
-for pilots in "" "--pilot=us=$(dsdn keys)"; do
+for pilots in "" "--pilot=us=$(dsdn keys)" "--pilot=us=$owner"; do
     ends 6 pilot-report.py dev/coordinator --require authorised $pilots --json
     holds '[.users[]] | length == 1 and (.[0] | .workloads == 2 and .encrypted_bytes > 3000000 and .stored_bytes == .encrypted_bytes)'
 done
+refuses 2 "${owner}q: " pilot-report.py dev/coordinator --pilot "us=${owner}q"
+refuses 2 "occurs twice" pilot-report.py dev/coordinator --pilot "us=$owner" --pilot "them=$(dsdn keys)"
 
 # ---- a space that no longer renews ----
 succeeds dsdn rent auto off

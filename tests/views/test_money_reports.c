@@ -94,6 +94,14 @@ static void a_paid_receipt_tells_every_step_once(void **unused)
     text_is(told(), "");
 }
 
+static void the_receipt_of_a_contract_is_for_its_hours(void **unused)
+{
+    (void)unused;
+    rig_put(dsdn_TABLE_contract, &(struct dsdn_row_contract){.contract = ID('W')});
+    money_story_receipt(new_story(), rig.s, put_receipt(receipt_in(DSDN_RECEIPT_OPEN, DSDN_RECEIPT_COMPUTE)), NULL);
+    text_is(told(), "made -40: node #N/16 billed 10.00000000 tokens for hours of the slot #W/16, which #P/16 has rented\n");
+}
+
 static void the_signers_of_a_committee_are_named(void **unused)
 {
     struct dsdn_row_receipt r = paid(receipt_in(0, DSDN_RECEIPT_COMPUTE));
@@ -632,6 +640,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         VIEW_TEST(a_paid_receipt_tells_every_step_once),
+        VIEW_TEST(the_receipt_of_a_contract_is_for_its_hours),
         VIEW_TEST(the_signers_of_a_committee_are_named),
         VIEW_TEST(signers_beyond_fourteen_are_counted),
         VIEW_TEST(a_storage_receipt_tells_its_draw),
