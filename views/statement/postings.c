@@ -15,6 +15,8 @@
 #include "roles/work/queries.h"
 #include "roles/work/tariff.h"
 
+#include <stdlib.h>
+
 enum purse { OUTSIDE, BALANCE, RENT, DEPOSITS, ESCROW, LOCK, STAKE };
 
 struct end {

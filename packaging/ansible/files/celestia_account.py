@@ -154,7 +154,11 @@ def main() -> None:
     parser.add_argument("accounts", nargs="*")
     given = parser.parse_args()
     node = Node(given.port, given.token_file, given.seconds)
-    actions = {"address": lambda: address(node), "synced": lambda: synced(node), "level": lambda: level(node, given.accounts)}
+    actions: dict[str, Callable[[], object]] = {
+        "address": lambda: address(node),
+        "synced": lambda: synced(node),
+        "level": lambda: level(node, given.accounts),
+    }
     print(json.dumps(actions[given.action]()))
 
 
