@@ -28,6 +28,8 @@ ends 0 dsdn verify film
 says "7 of 7 pieces passed"
 says "2+2, 3 zones" # of the stripe; its manifest may be in two
 says "2 more of its nodes can fail"
+dsdn invoice --json 2>err | jq -e '.details.buckets[0] | .data_bytes >= 1500000 and .data_bytes < 1600000 and .bytes > 3000000' >out ||
+    fail "the invoice takes parity for data: $(dsdn invoice --json)"
 
 "$run" kill 1
 "$run" kill 2
