@@ -1,10 +1,15 @@
 add_subdirectory(race) # first, because it links nothing of DSDN
 
+dsdn_add_catalogue(bench-signed-neutral signed_neutral.c)
+set_target_properties(bench-signed-neutral PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+target_compile_options(bench-signed-neutral PRIVATE ${DSDN_INLINED_REDUCERS})
+
 add_library(bench_start OBJECT start.c)
 target_link_libraries(bench_start PUBLIC dsdn_log)
 link_libraries(bench_start)
 
-add_executable(bench-contestant contestant.c)
+add_executable(bench-contestant contestant.c workload.c)
+add_dependencies(bench-contestant bench-signed-neutral)
 add_executable(bench-stages stages.c stages_measure.c workload.c)
 add_executable(bench-memory memory.c workload.c)
 add_executable(bench-core core.c stages_measure.c workload.c)

@@ -261,7 +261,7 @@ static int make(const char *from, const char *dir, struct dsdn_error *error)
                          .nodes = (uint32_t)(events / 100 + 10),
                          .chunks = (uint32_t)(events / 5 + 10)};
     int rc = !path  ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a path")
-             : *end ? workload_import(from, dir, error)
+             : *end ? workload_import(from, 0, dir, error)
                     : workload_create(&w, dir, error);
     if (!rc) rc = start(dir, &e, &source, error);
     struct dsdn_replay_options options = {.jobs = 2,

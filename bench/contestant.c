@@ -1,30 +1,26 @@
 /* contestant.c: DSDN in the race of the neutral bench format: prepare a log directory from the neutral file, then replay it.
  *
  *     bench-contestant prepare BENCHFILE DIR          log directory, and a checkpoint of its final state
+ *     bench-contestant sign BENCHFILE AUTHORS DIR     log directory in which so many authors sign the events in turn
  *     bench-contestant fold DIR [JOBS]                replay into the state; no hashes, no trees
  *     bench-contestant hashed DIR [JOBS]              and body hash, chain, and the id of every event
  *     bench-contestant root DIR EVENTS [JOBS]         and a state root every EVENTS events
- *     bench-contestant verify ARCHIVE [JOBS]          every check of `dsdn-replay --verify`, the root too
  *     bench-contestant restore DIR                    restore the checkpoint under CRC32C
  *     bench-contestant restore-verified DIR           and recompute every root from the rows
  *
- * The last line of stdout is the JSON object of the contestant contract. */
-#include "log/archive.h"
+ * The last line of stdout is the JSON object of the contestant contract.  The seconds of a replay are the CPU time of the process. */
+#include "bench/workload.h"
 #include "log/cpu.h"
 #include "log/hash.h"
 #include "log/sign.h"
-#include "log/store.h"
 #include "roles/neutral/bench_file.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/replay.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
-
-enum { EVENTS_PER_BATCH = 1000 };
 
 static int give_up(const struct dsdn_error *error)
 {
@@ -52,43 +48,10 @@ static long anonymous_kib(void)
     return kib;
 }
 
-static int store_batch(void *self, const struct dsdn_view *batch, uint64_t sequence, uint32_t events,
-                       struct dsdn_error *error)
-{
-    uint8_t hash[32];
-    dsdn_batch_hash(batch->bytes, hash);
-    return dsdn_store_append(self, batch->bytes, batch->len, sequence, hash, events, 0, error);
-}
-
-static int import(const char *file, const char *dir, struct dsdn_error *error)
-{
-    uint8_t header[NEUTRAL_FILE_HEADER];
-    struct dsdn_genesis genesis;
-    struct dsdn_sign_key key;
-    struct dsdn_store *store = NULL;
-    struct dsdn_store_options options = {.write = true};
-    int fd = open(file, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || read(fd, header, sizeof header) != (ssize_t)sizeof header)
-        return dsdn_fail(error, DSDN_E_IO, "cannot read %s", file);
-    int rc = neutral_genesis(header, &genesis, &key, error);
-    if (rc) return close(fd), rc;
-    rc = dsdn_store_create(dir, &options, (struct dsdn_view){genesis.bytes, genesis.len}, genesis.hash, NULL, error);
-    if (!rc) rc = dsdn_store_open(dir, &options, &store, NULL, error);
-    if (!rc) rc = neutral_import(fd, file, header, &genesis, &key, EVENTS_PER_BATCH, store_batch, store, error);
-    if (!rc) rc = dsdn_store_sync(store, error);
-    dsdn_store_close(store);
-    dsdn_genesis_free(&genesis);
-    close(fd);
-    return rc;
-}
-
-/* path: a log directory, or an archive that is checked whole. */
-static int start(const char *path, bool archive, struct dsdn_engine **engine, struct dsdn_source **source,
-                 struct dsdn_error *error)
+static int start(const char *path, struct dsdn_engine **engine, struct dsdn_source **source, struct dsdn_error *error)
 {
     struct dsdn_engine_options options = {.hash_seed = (uint64_t)getpid() * 0x9E3779B97F4A7C15u};
-    int rc = archive ? dsdn_archive_open(&dsdn_io_system, path, DSDN_ARCHIVE_CHECKED, source, error)
-                     : dsdn_log_source_open(path, NULL, source, error);
+    int rc = dsdn_log_source_open(path, NULL, source, error);
     if (!rc) rc = dsdn_engine_new(&neutral_catalogue, &options, engine, error);
     if (!rc) rc = dsdn_engine_genesis(*engine, (*source)->genesis.bytes, (*source)->genesis.len, error);
     return rc;
@@ -132,18 +95,12 @@ static int replay(const char *mode, const char *path, uint64_t root_events, unsi
     struct dsdn_engine *e = NULL;
     struct dsdn_source *source = NULL;
     struct dsdn_replay_result result;
-    struct dsdn_roots roots;
-    bool verify = strcmp(mode, "verify") == 0;
-    struct dsdn_replay_options options = {.jobs = jobs, .skip = DSDN_CHECK_ALL, .root_every = root_events / EVENTS_PER_BATCH};
+    struct dsdn_replay_options options = {.jobs = jobs, .skip = DSDN_CHECK_ALL, .root_every = root_events / WORKLOAD_PER_BATCH};
     if (strcmp(mode, "hashed") == 0) options.skip = DSDN_CHECK_SIGNATURES;
-    if (verify) options.skip = 0;
     uint64_t bytes = 0;
-    double t0 = now();
-    int rc = start(path, verify, &e, &source, error);
+    int rc = start(path, &e, &source, error);
     if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
-    if (!rc && verify) rc = dsdn_engine_root(e, jobs > 1 ? 2 : 1, &roots, error);
-    if (!rc && verify) rc = dsdn_archive_check(source, error);
-    double seconds = now() - t0;
+    double seconds = (double)clock() / CLOCKS_PER_SEC;
     if (!rc) rc = neutral_bytes(&source->genesis, &bytes, error);
     if (!rc) rc = report(mode, e, bytes, seconds, error);
     dsdn_source_close(source);
@@ -165,7 +122,7 @@ static int write_checkpoint(const char *dir, struct dsdn_error *error)
     struct dsdn_replay_result result;
     struct dsdn_replay_options options = {.jobs = 2, .skip = DSDN_CHECK_ALL};
     char *path = checkpoint_path(dir);
-    int rc = path ? start(dir, false, &e, &source, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a path");
+    int rc = path ? start(dir, &e, &source, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a path");
     if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
     if (!rc) rc = dsdn_checkpoint_write(e, source->genesis, 2, &dsdn_io_system, path, NULL, error);
     dsdn_source_close(source);
@@ -205,19 +162,21 @@ int main(int argc, char **argv)
     if (rc) return give_up(&error);
     unsigned jobs = 2;
     if (strcmp(mode, "prepare") == 0 && argc == 4) {
-        rc = import(argv[2], argv[3], &error);
+        rc = workload_import(argv[2], 0, argv[3], &error);
         if (!rc) rc = write_checkpoint(argv[3], &error);
-    } else if ((strcmp(mode, "restore") == 0 || strcmp(mode, "restore-verified") == 0) && argc == 3)
+    } else if (strcmp(mode, "sign") == 0 && argc == 5 && atoi(argv[3]) > 0)
+        rc = workload_import(argv[2], (uint32_t)atoi(argv[3]), argv[4], &error);
+    else if ((strcmp(mode, "restore") == 0 || strcmp(mode, "restore-verified") == 0) && argc == 3)
         rc = restore(mode, argv[2], strcmp(mode, "restore-verified") == 0, &error);
-    else if ((strcmp(mode, "fold") == 0 || strcmp(mode, "hashed") == 0 || strcmp(mode, "verify") == 0) && argc >= 3) {
+    else if ((strcmp(mode, "fold") == 0 || strcmp(mode, "hashed") == 0) && argc >= 3) {
         if (argc > 3) jobs = (unsigned)atoi(argv[3]);
         rc = replay(mode, argv[2], 0, jobs, &error);
     } else if (strcmp(mode, "root") == 0 && argc >= 4) {
         if (argc > 4) jobs = (unsigned)atoi(argv[4]);
         rc = replay(mode, argv[2], (uint64_t)atoll(argv[3]), jobs, &error);
     } else {
-        fprintf(stderr, "usage: bench-contestant prepare BENCHFILE DIR | fold DIR [JOBS] | hashed DIR [JOBS] | "
-                        "root DIR EVENTS [JOBS] | verify ARCHIVE [JOBS] | restore DIR | restore-verified DIR\n");
+        fprintf(stderr, "usage: bench-contestant prepare BENCHFILE DIR | sign BENCHFILE AUTHORS DIR | fold DIR [JOBS] | "
+                        "hashed DIR [JOBS] | root DIR EVENTS [JOBS] | restore DIR | restore-verified DIR\n");
         return 1;
     }
     return rc ? give_up(&error) : 0;

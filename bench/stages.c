@@ -131,7 +131,7 @@ static int make_log(const struct arguments *a, const char *dir, struct dsdn_erro
                          .seed = a->seed,
                          .nodes = (uint32_t)(a->events / 100 + 10),
                          .chunks = (uint32_t)(a->events / 5 + 10)};
-    if (a->file) return workload_import(a->file, dir, error);
+    if (a->file) return workload_import(a->file, 0, dir, error);
     if (strcmp(a->catalogue, "neutral") == 0) return workload_create(&w, dir, error);
     return workload_network(a->seed, a->events, a->signed_percent, dir, error);
 }

@@ -258,7 +258,7 @@ static int take_batch(void *self, const struct dsdn_view *batch, uint64_t sequen
 
 static int make_authors(struct sink *s, const struct workload *w, struct dsdn_error *error)
 {
-    s->author_cnt = w ? w->authors : 0;
+    s->author_cnt = w->authors;
     if (!s->author_cnt) return DSDN_OK;
     s->authors = calloc(s->author_cnt, sizeof *s->authors);
     s->builder = dsdn_batch_builder_new();
@@ -272,7 +272,19 @@ static int make_authors(struct sink *s, const struct workload *w, struct dsdn_er
     return DSDN_OK;
 }
 
-/* fd stands anywhere; w is NULL for a file that was given. */
+/* Under the name of the neutral network, programs would choose the catalogue that refuses the events of authors. */
+static int rename_network(struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    static const uint8_t name[] = "neutral-signed";
+    struct dsdn_genesis neutral = *genesis;
+    struct dsdn_ev_genesis_declared g = neutral.event;
+    g.network_id = (struct dsdn_view){name, sizeof name - 1};
+    int rc = dsdn_genesis_encode(genesis, &g, error);
+    dsdn_genesis_free(&neutral);
+    return rc;
+}
+
+/* fd stands anywhere. */
 static int import(int fd, const char *path, const struct workload *w, const char *dir,
                   struct dsdn_error *error)
 {
@@ -284,6 +296,7 @@ static int import(int fd, const char *path, const struct workload *w, const char
     if (!rc && lseek(fd, NEUTRAL_FILE_HEADER, SEEK_SET) < 0)
         rc = dsdn_fail(error, DSDN_E_IO, "cannot read %s from its start", path);
     if (!rc) rc = neutral_genesis(header, &genesis, &key, error);
+    if (!rc && w->authors) rc = rename_network(&genesis, error);
     if (rc) return rc;
     struct sink s = {.genesis = &genesis, .key = &key};
     memcpy(s.prev, genesis.hash, 32);
@@ -300,11 +313,11 @@ static int import(int fd, const char *path, const struct workload *w, const char
     return rc;
 }
 
-int workload_import(const char *file, const char *dir, struct dsdn_error *error)
+int workload_import(const char *file, uint32_t authors, const char *dir, struct dsdn_error *error)
 {
     int fd = -1, rc = dsdn_io_open(&dsdn_io_system, file, O_RDONLY, 0, &fd, error);
     if (rc) return rc;
-    rc = import(fd, file, NULL, dir, error);
+    rc = import(fd, file, &(struct workload){.authors = authors}, dir, error);
     close(fd);
     return rc;
 }

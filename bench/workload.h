@@ -20,8 +20,8 @@ struct workload {
 /* workload_create makes the log directory dir. */
 int workload_create(const struct workload *w, const char *dir, struct dsdn_error *error);
 
-/* workload_import makes the log directory dir from a neutral bench file. */
-int workload_import(const char *file, const char *dir, struct dsdn_error *error);
+/* workload_import makes the log directory dir from a neutral bench file.  authors is as above. */
+int workload_import(const char *file, uint32_t authors, const char *dir, struct dsdn_error *error);
 
 /* workload_network makes the log directory dir of the DSDN catalogue (roles/generator/generator.h). */
 int workload_network(uint64_t seed, uint64_t events, uint32_t signed_percent, const char *dir,

@@ -7,7 +7,7 @@
 enum { FIRST_SLOTS = 4096, GROWTH = 4, HUGE_PAGES_FROM = 512 << 10 };
 #define ROWS_RESERVED ((size_t)1 << 34) /* of address space; only what is touched takes memory */
 
-static void *reserve(size_t len)
+void *reserve(size_t len)
 {
     void *memory =
         mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -16,7 +16,7 @@ static void *reserve(size_t len)
     return memory;
 }
 
-static struct map new_map(size_t row_len)
+struct map new_map(size_t row_len)
 {
     return (struct map){.slots = reserve(FIRST_SLOTS * sizeof(uint64_t)),
                         .mask = FIRST_SLOTS - 1,
@@ -39,11 +39,19 @@ void fold_init(struct fold *fold)
     *fold = (struct fold){new_map(sizeof(struct node)), new_map(sizeof(struct chunk))};
 }
 
-void fold_join(struct fold *fold, const struct fold *other)
+static bool precedes(const uint8_t *a, const uint8_t *b)
 {
-    for (size_t i = 0; i < other->chunks.row_cnt; i++) {
-        const uint8_t *row = map_row(&other->chunks, i);
-        memcpy(map_insert(&fold->chunks, row, id_hash(row)), row, sizeof(struct chunk));
+    uint64_t x = __builtin_bswap64(load(a, 8)), y = __builtin_bswap64(load(b, 8));
+    return x != y ? x < y : memcmp(a, b, ID_LEN) < 0;
+}
+
+void sort_holders(const struct fold *fold, const struct chunk *chunk, const uint8_t *ids[REPLICAS_MAX])
+{
+    for (uint32_t i = 0; i < chunk->holder_cnt; i++) {
+        const uint8_t *id = map_row(&fold->nodes, chunk->holders[i]);
+        uint32_t at = i;
+        for (; at && precedes(id, ids[at - 1]); at--) ids[at] = ids[at - 1];
+        ids[at] = id;
     }
 }
 
@@ -79,9 +87,9 @@ static void hash_node(EVP_MD_CTX *sha, const struct node *node)
     EVP_DigestUpdate(sha, node->address, node->address_len);
 }
 
-static void hash_chunk(EVP_MD_CTX *sha, const struct chunk *chunk, const struct map *nodes)
+static void hash_chunk(EVP_MD_CTX *sha, const struct chunk *chunk, const struct fold *fold)
 {
-    const void *holders[REPLICAS_MAX];
+    const uint8_t *holders[REPLICAS_MAX];
     EVP_DigestUpdate(sha, chunk->id, ID_LEN);
     EVP_DigestUpdate(sha, chunk->uploader, ID_LEN);
     hash_number(sha, chunk->size, 8);
@@ -90,8 +98,7 @@ static void hash_chunk(EVP_MD_CTX *sha, const struct chunk *chunk, const struct 
     hash_number(sha, chunk->deleted, 1);
     hash_number(sha, chunk->sequence, 8);
     hash_number(sha, chunk->holder_cnt, 2);
-    for (uint32_t i = 0; i < chunk->holder_cnt; i++) holders[i] = map_row(nodes, chunk->holders[i]);
-    qsort(holders, chunk->holder_cnt, sizeof *holders, by_id);
+    sort_holders(fold, chunk, holders);
     for (uint32_t i = 0; i < chunk->holder_cnt; i++) EVP_DigestUpdate(sha, holders[i], ID_LEN);
 }
 
@@ -105,7 +112,7 @@ void fold_digest(const struct fold *fold, uint8_t digest[32])
     hash_number(sha, fold->nodes.row_cnt, 8);
     hash_number(sha, fold->chunks.row_cnt, 8);
     for (size_t i = 0; i < fold->nodes.row_cnt; i++) hash_node(sha, nodes[i]);
-    for (size_t i = 0; i < fold->chunks.row_cnt; i++) hash_chunk(sha, chunks[i], &fold->nodes);
+    for (size_t i = 0; i < fold->chunks.row_cnt; i++) hash_chunk(sha, chunks[i], fold);
     EVP_DigestFinal_ex(sha, digest, NULL);
     EVP_MD_CTX_free(sha);
     free(nodes);

@@ -33,14 +33,38 @@ struct map {
 };
 
 struct fold {
-    _Alignas(64) struct map nodes; /* two threads must not share a cache line */
-    struct map chunks;
+    struct map nodes, chunks;
 };
 
+/* A well-formed event, from a record or from a batch.  Both have the same fields in front of the text. */
+struct event {
+    const uint8_t *body, *address; /* only NODE_REGISTERED has an address */
+    uint64_t sequence;
+    uint32_t hash, holder_hash; /* of the first two fields; ahead.h sets them */
+    uint8_t type, address_len;
+};
+
+/* The numbers of docs/reference/outcomes.md, with a precondition's code in the second byte. */
+enum outcome {
+    APPLIED = 0,
+    DUPLICATE = 1,
+    STALE = 2,
+    EXPIRED = 3,
+    LIMIT = 8,
+    NO_EFFECT = 10,
+    UNKNOWN = 0x107,
+    NOT_LIVE = 0x207,
+    FULL = 0x307,
+    BELOW_ZERO = 0x407
+};
+
+/* Zeros, in huge pages if they are many.  Only what is touched takes memory. */
+void *reserve(size_t len);
+struct map new_map(size_t row_len);
 void fold_init(struct fold *fold);
-/* Adds the chunks of a fold that has the same nodes. */
-void fold_join(struct fold *fold, const struct fold *other);
 void fold_digest(const struct fold *fold, uint8_t digest[32]);
+/* Writes the IDs of the chunk's holders in ascending order. */
+void sort_holders(const struct fold *fold, const struct chunk *chunk, const uint8_t *ids[REPLICAS_MAX]);
 void map_grow(struct map *map);
 
 /* ---- maps ---- */
@@ -86,109 +110,94 @@ static inline void *map_insert(struct map *map, const uint8_t *id, uint32_t hash
 
 /* ---- rules ---- */
 
-static inline void register_node(struct fold *fold, const uint8_t *body, uint32_t hash, uint64_t sequence)
+static inline enum outcome register_node(struct fold *fold, const struct event *e)
 {
-    struct node *node = map_find(&fold->nodes, body, hash);
-    if (!node) node = map_insert(&fold->nodes, body, hash);
-    node->capacity = load(body + 32, 8);
-    node->zone = (uint32_t)load(body + 40, 4);
-    node->address_len = (uint16_t)load(body + 44, 2);
-    memcpy(node->address, body + 46, node->address_len);
-    node->sequence = sequence;
+    struct node *node = map_find(&fold->nodes, e->body, e->hash);
+    if (!node) node = map_insert(&fold->nodes, e->body, e->hash);
+    node->capacity = load(e->body + 32, 8);
+    node->zone = (uint32_t)load(e->body + 40, 4);
+    node->address_len = e->address_len;
+    memcpy(node->address, e->address, e->address_len);
+    node->sequence = e->sequence;
+    return APPLIED;
 }
 
-static inline void declare_chunk(struct fold *fold, const uint8_t *body, uint32_t hash, uint64_t sequence)
+static inline enum outcome declare_chunk(struct fold *fold, const struct event *e)
 {
-    struct chunk *chunk = map_find(&fold->chunks, body, hash);
-    if (chunk && !chunk->deleted) return;
-    if (!chunk) chunk = map_insert(&fold->chunks, body, hash);
-    memcpy(chunk->uploader, body + 32, ID_LEN);
-    chunk->size = load(body + 64, 8);
-    chunk->copies = body[72];
-    chunk->policy = body[73];
+    struct chunk *chunk = map_find(&fold->chunks, e->body, e->hash);
+    if (chunk && !chunk->deleted) return NO_EFFECT;
+    if (!chunk) chunk = map_insert(&fold->chunks, e->body, e->hash);
+    memcpy(chunk->uploader, e->body + 32, ID_LEN);
+    chunk->size = load(e->body + 64, 8);
+    chunk->copies = e->body[72];
+    chunk->policy = e->body[73];
     chunk->deleted = 0;
-    chunk->sequence = sequence;
+    chunk->sequence = e->sequence;
+    return APPLIED;
 }
 
-static inline void add_replica(struct fold *fold, const uint8_t *body, uint32_t hash)
+static inline enum outcome add_replica(struct fold *fold, const struct event *e)
 {
-    struct chunk *chunk = map_find(&fold->chunks, body, hash);
-    if (!chunk || chunk->deleted || chunk->holder_cnt == REPLICAS_MAX) return;
-    const struct node *node = map_find(&fold->nodes, body + 32, id_hash(body + 32)),
+    struct chunk *chunk = map_find(&fold->chunks, e->body, e->hash);
+    if (!chunk) return UNKNOWN;
+    if (chunk->deleted) return NOT_LIVE;
+    if (chunk->holder_cnt == REPLICAS_MAX) return FULL;
+    const struct node *node = map_find(&fold->nodes, e->body + 32, e->holder_hash),
                       *first = (void *)fold->nodes.rows;
-    if (!node) return;
+    if (!node) return UNKNOWN;
     uint32_t number = (uint32_t)(node - first), held = 0;
     for (uint32_t i = 0; i < chunk->holder_cnt; i++) held |= chunk->holders[i] == number;
-    if (!held) chunk->holders[chunk->holder_cnt++] = number;
+    if (held) return NO_EFFECT;
+    chunk->holders[chunk->holder_cnt++] = number;
+    return APPLIED;
 }
 
-static inline void remove_replica(struct fold *fold, const uint8_t *body, uint32_t hash)
+static inline enum outcome remove_replica(struct fold *fold, const struct event *e)
 {
-    struct chunk *chunk = map_find(&fold->chunks, body, hash);
-    if (!chunk || chunk->deleted) return;
-    const struct node *node = map_find(&fold->nodes, body + 32, id_hash(body + 32)),
+    struct chunk *chunk = map_find(&fold->chunks, e->body, e->hash);
+    if (!chunk) return UNKNOWN;
+    if (chunk->deleted) return NOT_LIVE;
+    const struct node *node = map_find(&fold->nodes, e->body + 32, e->holder_hash),
                       *first = (void *)fold->nodes.rows;
-    for (uint32_t i = 0; node && i < chunk->holder_cnt; i++) {
+    if (!node) return UNKNOWN;
+    for (uint32_t i = 0; i < chunk->holder_cnt; i++) {
         if (chunk->holders[i] != node - first) continue;
         chunk->holders[i] = chunk->holders[--chunk->holder_cnt];
-        return;
+        return APPLIED;
     }
+    return NO_EFFECT;
 }
 
-static inline void delete_chunk(struct fold *fold, const uint8_t *body, uint32_t hash)
+static inline enum outcome delete_chunk(struct fold *fold, const struct event *e)
 {
-    struct chunk *chunk = map_find(&fold->chunks, body, hash);
-    if (!chunk) return;
+    struct chunk *chunk = map_find(&fold->chunks, e->body, e->hash);
+    if (!chunk) return UNKNOWN;
+    if (chunk->deleted) return NO_EFFECT;
     chunk->deleted = 1;
     chunk->holder_cnt = 0;
+    return APPLIED;
 }
 
-static inline void update_stake(struct fold *fold, const uint8_t *body, uint32_t hash)
+static inline enum outcome update_stake(struct fold *fold, const struct event *e)
 {
-    struct node *node = map_find(&fold->nodes, body, hash);
-    int64_t change = (int64_t)load(body + 32, 8);
-    if (node && node->stake + change >= 0) node->stake += change;
+    struct node *node = map_find(&fold->nodes, e->body, e->hash);
+    int64_t stake;
+    if (!node) return UNKNOWN;
+    if (__builtin_add_overflow(node->stake, (int64_t)load(e->body + 32, 8), &stake) || stake < 0)
+        return BELOW_ZERO;
+    node->stake = stake;
+    return APPLIED;
 }
 
-/* The hash of the key with which every body begins.  No body is shorter than 46 bytes. */
-static inline uint32_t event_hash(const uint8_t *event, size_t len)
+static inline enum outcome fold_apply(struct fold *fold, const struct event *e)
 {
-    require(len >= EVENT_HEADER_LEN + 46 && event[1] == 1,
-            "an event is too short, or has an unknown version");
-    return id_hash(event + EVENT_HEADER_LEN);
-}
-
-static inline void fold_apply(struct fold *fold, const uint8_t *event, size_t len, uint32_t hash)
-{
-    static const char wrong_length[] = "an event has the wrong length";
-    const uint8_t *body = event + EVENT_HEADER_LEN;
-    len -= EVENT_HEADER_LEN;
-    switch (event[0]) {
-    case NODE_REGISTERED:
-        require(len <= 46 + ADDRESS_MAX && len == 46 + load(body + 44, 2), wrong_length);
-        register_node(fold, body, hash, load(event + 4, 8));
-        break;
-    case CHUNK_DECLARED:
-        require(len >= 76 && len == 76 + load(body + 74, 2), wrong_length);
-        declare_chunk(fold, body, hash, load(event + 4, 8));
-        break;
-    case REPLICA_ADDED:
-        require(len == 100, wrong_length);
-        add_replica(fold, body, hash);
-        break;
-    case REPLICA_REMOVED:
-        require(len == 100, wrong_length);
-        remove_replica(fold, body, hash);
-        break;
-    case DELETE_REQUESTED:
-        require(len == 100, wrong_length);
-        delete_chunk(fold, body, hash);
-        break;
-    case STAKE_UPDATED:
-        require(len == 72, wrong_length);
-        update_stake(fold, body, hash);
-        break;
-    default: give_up("an event has an unknown type");
+    switch (e->type) {
+    case NODE_REGISTERED: return register_node(fold, e);
+    case CHUNK_DECLARED: return declare_chunk(fold, e);
+    case REPLICA_ADDED: return add_replica(fold, e);
+    case REPLICA_REMOVED: return remove_replica(fold, e);
+    case DELETE_REQUESTED: return delete_chunk(fold, e);
+    default: return update_stake(fold, e);
     }
 }
 

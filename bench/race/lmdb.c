@@ -1,5 +1,5 @@
 /* lmdb.c: the events under integer keys, scanned by a cursor, without locks. */
-#include "bench/race/fold.h"
+#include "bench/race/ahead.h"
 
 #include <lmdb.h>
 
@@ -24,8 +24,9 @@ static MDB_cursor *open_cursor(const char *path, unsigned flags, size_t map_len)
     return cursor;
 }
 
-void lmdb_store(struct records records, const char *path)
+void lmdb_store(struct bytes file, const char *path)
 {
+    struct records records = records_of(file);
     MDB_cursor *cursor =
         open_cursor(path, MDB_NOSYNC | MDB_WRITEMAP, 3 * (size_t)(records.end - records.begin) + (64 << 20));
     uint64_t sequence = 0;
@@ -38,12 +39,17 @@ void lmdb_store(struct records records, const char *path)
     check(mdb_txn_commit(mdb_cursor_txn(cursor)));
 }
 
+/* A value stays where it is for as long as the transaction lasts, so none is copied. */
 void lmdb_replay(const char *path, struct fold *fold)
 {
     MDB_cursor *cursor = open_cursor(path, MDB_RDONLY, 0);
     MDB_val key, event;
+    struct ahead ahead = {.fold = fold};
     int rc;
-    while ((rc = mdb_cursor_get(cursor, &key, &event, MDB_NEXT)) == 0)
-        fold_apply(fold, event.mv_data, event.mv_size, event_hash(event.mv_data, event.mv_size));
+    while ((rc = mdb_cursor_get(cursor, &key, &event, MDB_NEXT)) == 0) {
+        prefetch_page_downwards(event.mv_data);
+        ahead_add_record(&ahead, event.mv_data, event.mv_size);
+    }
     if (rc != MDB_NOTFOUND) check(rc);
+    ahead_finish(&ahead);
 }

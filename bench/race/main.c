@@ -1,24 +1,25 @@
 /* bench-race: writes the events of the race, and replays them with the other engines.  bench/race/run drives
  * it. */
 #include "bench/race/fold.h"
-#include "bench/timing.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <time.h>
 
 static const struct engine {
     const char *name;
-    void (*store)(struct records records, const char *path); /* NULL: it reads the event file */
-    void (*replay)(const char *path, struct fold *folds);
-    unsigned threads;
+    void (*store)(struct bytes file, const char *path); /* NULL: it reads the event file */
+    void (*replay)(const char *path, struct fold *fold);
+    void (*verify)(const char *path, struct fold *fold, struct findings *findings); /* instead of replay */
 } engines[] = {
-    {"loop", NULL, loop_replay, 1},
-    {"two-loops", NULL, loop_replay_halves, 2},
-    {"sqlite", sqlite_store, sqlite_replay, 1},
-    {"lmdb", lmdb_store, lmdb_replay, 1},
+    {.name = "loop", .replay = loop_replay},
+    {.name = "sqlite", .store = sqlite_store, .replay = sqlite_replay},
+    {.name = "lmdb", .store = lmdb_store, .replay = lmdb_replay},
+    {.name = "verified", .store = sqlite_store_batches, .verify = sqlite_verify},
 };
 
 void give_up(const char *problem)
@@ -27,17 +28,23 @@ void give_up(const char *problem)
     exit(2);
 }
 
-static struct records map_records(const char *path)
+static struct bytes map_file(const char *path)
 {
     struct stat file;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &file) != 0) give_up("cannot open the event file");
-    const struct file_header *header = mmap(NULL, (size_t)file.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
-    require(header != MAP_FAILED && memcmp(header->magic, RACE_MAGIC, sizeof header->magic) == 0,
+    if (fd < 0 || fstat(fd, &file) != 0) give_up("cannot open the file that is to be stored");
+    const uint8_t *at = mmap(NULL, (size_t)file.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+    require(at != MAP_FAILED, "cannot map the file that is to be stored");
+    return (struct bytes){at, (size_t)file.st_size};
+}
+
+struct records records_of(struct bytes file)
+{
+    const struct file_header *header = (const void *)file.at;
+    require(file.len >= sizeof *header && memcmp(header->magic, RACE_MAGIC, sizeof header->magic) == 0,
             "this is not an event file");
-    require(sizeof *header + header->body_len == (size_t)file.st_size, "the event file has the wrong length");
-    const uint8_t *body = (const uint8_t *)(header + 1);
-    return (struct records){body, body + header->body_len};
+    require(header->body_len == file.len - sizeof *header, "the event file has the wrong length");
+    return (struct records){file.at + sizeof *header, file.at + file.len};
 }
 
 static long anonymous_kib(void)
@@ -51,19 +58,33 @@ static long anonymous_kib(void)
     return kib;
 }
 
+static void print_hash(const char *name, const uint8_t hash[32])
+{
+    printf(",\"%s\":\"", name);
+    for (size_t i = 0; i < 32; i++) printf("%02x", hash[i]);
+    putchar('"');
+}
+
 static void replay(const struct engine *engine, const char *path)
 {
-    struct fold folds[2];
+    struct fold fold;
+    struct findings findings;
     uint8_t digest[32];
-    uint64_t began_ns = now_ns();
-    for (unsigned i = 0; i < engine->threads; i++) fold_init(&folds[i]);
-    engine->replay(path, folds);
-    double seconds = (double)(now_ns() - began_ns) / 1e9;
-    printf("{\"seconds\":%.6f,\"anon_kib\":%ld,\"digest\":\"", seconds, anonymous_kib());
-    if (engine->threads == 2) fold_join(&folds[0], &folds[1]);
-    fold_digest(&folds[0], digest);
-    for (size_t i = 0; i < sizeof digest; i++) printf("%02x", digest[i]);
-    puts("\"}");
+    fold_init(&fold);
+    if (engine->verify)
+        engine->verify(path, &fold, &findings);
+    else
+        engine->replay(path, &fold);
+    double seconds = (double)clock() / CLOCKS_PER_SEC;
+    printf("{\"seconds\":%.6f,\"anon_kib\":%ld", seconds, anonymous_kib());
+    fold_digest(&fold, digest);
+    print_hash("digest", digest);
+    if (engine->verify) {
+        print_hash("root", findings.root);
+        print_hash("event_id_sum", findings.event_id_sum);
+        printf(",\"signatures\":%" PRIu64, findings.signatures);
+    }
+    puts("}");
 }
 
 int main(int argc, char **argv)
@@ -74,11 +95,11 @@ int main(int argc, char **argv)
     if (argc == 5 && strcmp(argv[1], "generate") == 0)
         generate(argv[2], strtoull(argv[3], NULL, 10), strtoull(argv[4], NULL, 10));
     else if (argc == 5 && strcmp(argv[1], "store") == 0 && engine && engine->store)
-        engine->store(map_records(argv[3]), argv[4]);
+        engine->store(map_file(argv[3]), argv[4]);
     else if (argc == 4 && strcmp(argv[1], "replay") == 0 && engine)
         replay(engine, argv[3]);
     else
-        give_up(
-            "usage: generate FILE EVENTS SEED | store sqlite|lmdb FILE STORE | replay sqlite|lmdb STORE | replay loop|two-loops FILE");
+        give_up("usage: generate FILE EVENTS SEED | store sqlite|lmdb FILE STORE | store verified ARCHIVE STORE"
+                " | replay sqlite|lmdb|verified STORE | replay loop FILE");
     return 0;
 }

@@ -38,21 +38,38 @@ struct records {
     const uint8_t *begin, *end;
 };
 
+struct bytes {
+    const uint8_t *at;
+    size_t len;
+};
+
+/* What the verifying peer finds, and `dsdn-replay --verify` must find too. */
+struct findings {
+    uint8_t root[32], event_id_sum[32];
+    uint64_t signatures;
+};
+
 struct fold;
 
-_Noreturn void give_up(const char *problem);
+[[noreturn]] void give_up(const char *problem);
 
 void generate(const char *path, uint64_t events, uint64_t seed);
 
-void sqlite_store(struct records records, const char *path);
-void lmdb_store(struct records records, const char *path);
+/* These take the event file. */
+void sqlite_store(struct bytes file, const char *path);
+void lmdb_store(struct bytes file, const char *path);
+struct records records_of(struct bytes file);
+
+/* This takes an archive of DSDN. */
+void sqlite_store_batches(struct bytes file, const char *path);
+/* Calls `take` with the archive's genesis, and then with each batch. */
+void unpack_archive(struct bytes file, void (*take)(void *self, struct bytes part), void *self);
 
 /* These are timed, so they leave their files open. */
 void sqlite_replay(const char *path, struct fold *fold);
 void lmdb_replay(const char *path, struct fold *fold);
 void loop_replay(const char *path, struct fold *fold);
-/* Each half gets all nodes, and half of the chunks. */
-void loop_replay_halves(const char *path, struct fold *halves);
+void sqlite_verify(const char *path, struct fold *fold, struct findings *findings);
 
 static inline void require(bool ok, const char *problem)
 {
