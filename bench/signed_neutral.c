@@ -5,4 +5,13 @@
 #define DSDN_AUTHOR_AUTHORITY DSDN_AUTHOR_EITHER
 #include "roles/neutral/neutral.c" /* NOLINT(bugprone-suspicious-include) */
 
-DSDN_MODULE(neutral_catalogue);
+static const struct dsdn_catalogue signed_neutral = {
+    .name = "signed_neutral",
+    .events = &neutral_event_table,
+    .reducers = neutral_reducers,
+    .tables = neutral_tables,
+    .table_cnt = neutral_TABLE_END - DSDN_SYSTEM_TABLES,
+    .codes = codes,
+    .version = DSDN_PROTOCOL(1, 0, 0),
+};
+DSDN_MODULE(signed_neutral);
