@@ -229,7 +229,9 @@ __attribute__((always_inline)) static inline void prefetch_rows(const struct dsd
     for (uint32_t i = 0; i < op->touches; i++) {
         const struct dsdn_table *t = &s->tables[op->table[i]];
         uint32_t tag = (uint32_t)op->hash[i];
-        if (t->slots[tag & t->slot_mask] >> 32 == tag) dsdn_table_prefetch_whole(t, tag);
+        uint64_t at = tag & t->slot_mask; /* up to a quarter of the keys are in a later slot */
+        while (t->slots[at] >> 32 != tag && t->slots[at]) at = (at + 1) & t->slot_mask;
+        dsdn_table_prefetch_whole(t, at);
     }
 }
 
