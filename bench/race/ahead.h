@@ -30,10 +30,12 @@ ALWAYS_INLINE void prefetch_slot(const struct map *map, uint32_t hash)
     __builtin_prefetch(&map->slots[hash & map->mask]);
 }
 
-/* Without a branch: the number in an empty slot leads to the address before the first row. */
+/* For a key that is absent, this is the address before the first row. */
 ALWAYS_INLINE const uint8_t *likely_row(const struct map *map, uint32_t hash)
 {
-    uintptr_t number = (uint32_t)map->slots[hash & map->mask];
+    uint64_t at = hash & map->mask;
+    while (map->slots[at] >> 32 != hash && map->slots[at]) at = (at + 1) & map->mask;
+    uintptr_t number = (uint32_t)map->slots[at];
     return (const uint8_t *)((uintptr_t)map->rows + (number - 1) * map->row_len);
 }
 
@@ -44,20 +46,21 @@ ALWAYS_INLINE void prefetch_page_downwards(const void *value)
     __builtin_prefetch((const void *)((uintptr_t)value - 1088));
 }
 
-/* An event without a holder hashes its first field twice, which is cheaper than a branch on the type. */
 ALWAYS_INLINE void ahead_add(struct ahead *a, struct event e)
 {
     e.hash = id_hash(e.body);
-    e.holder_hash = id_hash(e.body + ID_LEN * (e.type == REPLICA_ADDED || e.type == REPLICA_REMOVED));
     prefetch_slot(map_of(a->fold, &e), e.hash);
-    prefetch_slot(&a->fold->nodes, e.holder_hash);
+    if (e.type == REPLICA_ADDED || e.type == REPLICA_REMOVED) {
+        e.holder_hash = id_hash(e.body + ID_LEN);
+        prefetch_slot(&a->fold->nodes, e.holder_hash);
+    }
     a->ring[a->added++ % AHEAD_CAP] = e;
 
     const struct event *earlier = &a->ring[(a->added - 1 - AHEAD_STAGE) % AHEAD_CAP];
     const uint8_t *row = likely_row(map_of(a->fold, earlier), earlier->hash);
     __builtin_prefetch(row, 1);
     __builtin_prefetch(row + 64, 1);
-    __builtin_prefetch(likely_row(&a->fold->nodes, earlier->holder_hash));
+    if (earlier->holder_hash) __builtin_prefetch(likely_row(&a->fold->nodes, earlier->holder_hash));
 }
 
 ALWAYS_INLINE bool ahead_is_full(const struct ahead *a)

@@ -40,7 +40,7 @@ struct fold {
 struct event {
     const uint8_t *body, *address; /* only NODE_REGISTERED has an address */
     uint64_t sequence;
-    uint32_t hash, holder_hash; /* of the first two fields; ahead.h sets them */
+    uint32_t hash, holder_hash; /* of the key and of any holder; ahead.h sets them */
     uint8_t type, address_len;
 };
 

@@ -99,7 +99,8 @@ int main(int argc, char **argv)
     else if (argc == 4 && strcmp(argv[1], "replay") == 0 && engine)
         replay(engine, argv[3]);
     else
-        give_up("usage: generate FILE EVENTS SEED | store sqlite|lmdb FILE STORE | store verified ARCHIVE STORE"
-                " | replay sqlite|lmdb|verified STORE | replay loop FILE");
+        give_up(
+            "usage: generate FILE EVENTS SEED | store sqlite|lmdb FILE STORE | store verified ARCHIVE STORE"
+            " | replay sqlite|lmdb|verified STORE | replay loop FILE");
     return 0;
 }

@@ -76,7 +76,8 @@ static void hash_subtree(const struct table *t, uint32_t first, uint32_t end, ui
     if (first == end) {
         memset(hash, 0, HASH_LEN);
     } else if (first + 1 == end) {
-        if (first + LEAVES_AHEAD < t->leaf_cnt) __builtin_prefetch(&t->leaves[t->order[first + LEAVES_AHEAD]]);
+        if (first + LEAVES_AHEAD < t->leaf_cnt)
+            __builtin_prefetch(&t->leaves[t->order[first + LEAVES_AHEAD]]);
         memcpy(hash, t->leaves[t->order[first]].hash, HASH_LEN);
     } else {
         uint8_t left[HASH_LEN], right[HASH_LEN];
@@ -117,7 +118,7 @@ static void add_head(const struct verifier *v, struct table *t)
     put_bytes(&value, v->batch_hash, HASH_LEN);
     put_bytes(&value, v->genesis, HASH_LEN);
     put_number(&value, v->time_ms, 8);
-    put_bytes(&value, zeros, 68);              /* from origin_height to committee_epoch */
+    put_bytes(&value, zeros, 68);             /* from origin_height to committee_epoch */
     put_number(&value, (uint64_t)1 << 32, 8); /* protocol 1.0.0 */
     put_number(&value, v->event_cnt, 8);
     put_bytes(&value, v->transcript, HASH_LEN);

@@ -10,25 +10,25 @@ static void expect(sqlite3 *db, int rc, int expected)
     if (rc != expected) give_up(sqlite3_errmsg(db));
 }
 
-static sqlite3_stmt *open_statement(const char *path, int flags, const char *setup, const char *sql)
+static sqlite3 *open_database(const char *path, int flags, const char *setup)
 {
     sqlite3 *db;
-    sqlite3_stmt *statement = NULL;
     int rc = sqlite3_open_v2(path, &db, flags | SQLITE_OPEN_NOMUTEX, NULL);
     if (!rc) rc = sqlite3_exec(db, setup, NULL, NULL, NULL);
-    if (!rc) rc = sqlite3_prepare_v2(db, sql, -1, &statement, NULL);
     expect(db, rc, SQLITE_OK);
-    return statement;
+    return db;
 }
 
 /* ---- storing ---- */
 
 static sqlite3_stmt *begin_inserts(const char *path)
 {
-    return open_statement(path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
-                          "PRAGMA page_size=65536; PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF;"
-                          "CREATE TABLE log(seq INTEGER PRIMARY KEY, payload BLOB NOT NULL); BEGIN",
-                          "INSERT INTO log(payload) VALUES(?)");
+    sqlite3_stmt *insert = NULL;
+    sqlite3 *db = open_database(path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
+                                "PRAGMA page_size=16384; PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF;"
+                                "CREATE TABLE log(seq INTEGER PRIMARY KEY, payload BLOB NOT NULL); BEGIN");
+    expect(db, sqlite3_prepare_v2(db, "INSERT INTO log(payload) VALUES(?)", -1, &insert, NULL), SQLITE_OK);
+    return insert;
 }
 
 static void insert_row(void *insert, struct bytes payload)
@@ -64,49 +64,68 @@ void sqlite_store_batches(struct bytes file, const char *path)
 
 /* ---- scanning ---- */
 
-static sqlite3_stmt *begin_scan(const char *path)
+typedef void row_function(sqlite3_context *context, int cnt, sqlite3_value **values);
+
+static void no_result(sqlite3_context *) {}
+
+/* The rows go to an aggregate function, because that is cheaper than a return from sqlite3_step for each. */
+static void scan(const char *path, row_function *take, void *self)
 {
-    return open_statement(path, SQLITE_OPEN_READONLY,
-                          "PRAGMA mmap_size=17179869184; PRAGMA locking_mode=EXCLUSIVE",
-                          "SELECT payload FROM log ORDER BY seq");
+    sqlite3 *db = open_database(path, SQLITE_OPEN_READONLY,
+                                "PRAGMA mmap_size=17179869184; PRAGMA locking_mode=EXCLUSIVE");
+    expect(db, sqlite3_create_function(db, "take", 1, SQLITE_UTF8, self, NULL, take, no_result), SQLITE_OK);
+    expect(db, sqlite3_exec(db, "SELECT take(payload) FROM log", NULL, NULL, NULL), SQLITE_OK);
 }
 
-/* The row lasts until the next call.  False: there are no more. */
-static inline bool next_row(sqlite3_stmt *scan, struct bytes *row)
+/* It lasts until the row's function returns. */
+static inline struct bytes payload_of(sqlite3_value **values)
 {
-    int rc = sqlite3_step(scan);
-    if (rc != SQLITE_ROW) {
-        expect(sqlite3_db_handle(scan), rc, SQLITE_DONE);
-        return false;
-    }
-    sqlite3_value *value = sqlite3_column_value(scan, 0); /* one call less into the statement */
-    row->at = sqlite3_value_blob(value);
-    row->len = (size_t)sqlite3_value_bytes(value);
-    return true;
+    const uint8_t *at = sqlite3_value_blob(values[0]);
+    require(at, "a row is empty");
+    return (struct bytes){at, (size_t)sqlite3_value_bytes(values[0])};
 }
 
-/* An event waits for its rows for longer than SQLite keeps it, so it is copied. */
+/* An event waits for its turn for longer than SQLite keeps it, so it is copied. */
+struct waiting {
+    struct ahead ahead;
+    alignas(64) uint8_t copies[AHEAD_CAP][192];
+};
+
+static void take_event(sqlite3_context *context, int, sqlite3_value **values)
+{
+    struct waiting *w = sqlite3_user_data(context);
+    struct bytes event = payload_of(values);
+    require(event.len <= sizeof *w->copies, "an event has the wrong length");
+    ahead_add_record(&w->ahead, memcpy(w->copies[w->ahead.added % AHEAD_CAP], event.at, event.len),
+                     event.len);
+}
+
 void sqlite_replay(const char *path, struct fold *fold)
 {
-    enum { EVENT_MAX = 192 };
-    alignas(64) uint8_t copies[AHEAD_CAP][EVENT_MAX];
-    struct ahead ahead = {.fold = fold};
-    sqlite3_stmt *scan = begin_scan(path);
-    for (struct bytes row; next_row(scan, &row);) {
-        require(row.at && row.len <= EVENT_MAX, "an event has the wrong length");
-        ahead_add_record(&ahead, memcpy(copies[ahead.added % AHEAD_CAP], row.at, row.len), row.len);
-    }
-    ahead_finish(&ahead);
+    struct waiting w = {.ahead.fold = fold};
+    scan(path, take_event, &w);
+    ahead_finish(&w.ahead);
+}
+
+struct verifying {
+    struct fold *fold;
+    struct verifier verifier; /* zero until the genesis has come */
+};
+
+static void take_batch(sqlite3_context *context, int, sqlite3_value **values)
+{
+    struct verifying *v = sqlite3_user_data(context);
+    if (v->verifier.fold)
+        verifier_add(&v->verifier, payload_of(values));
+    else
+        verifier_begin(&v->verifier, v->fold, payload_of(values));
 }
 
 void sqlite_verify(const char *path, struct fold *fold, struct findings *findings)
 {
-    struct verifier verifier;
-    struct bytes row;
-    sqlite3_stmt *scan = begin_scan(path);
-    require(next_row(scan, &row), "the store has no genesis");
-    verifier_begin(&verifier, fold, row);
-    while (next_row(scan, &row)) verifier_add(&verifier, row);
-    verifier_root(&verifier, verifier.findings.root);
-    *findings = verifier.findings;
+    struct verifying v = {.fold = fold};
+    scan(path, take_batch, &v);
+    require(v.verifier.fold, "the store has no genesis");
+    *findings = v.verifier.findings;
+    verifier_root(&v.verifier, findings->root);
 }

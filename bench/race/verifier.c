@@ -67,7 +67,8 @@ void verifier_begin(struct verifier *v, struct fold *fold, struct bytes genesis)
     /* The fields between the network's name and the sequencer's key: protocol 1.0.0, a devnet, no more. */
     static const uint8_t plain[96] = {[70] = 1, [80] = 1, [95] = 1};
     require(sodium_init() >= 0, "libsodium does not start");
-    require(genesis.len && genesis.len > 1 + genesis.at[0] + sizeof plain + ID_LEN, "the genesis is too short");
+    require(genesis.len && genesis.len > 1 + genesis.at[0] + sizeof plain + ID_LEN,
+            "the genesis is too short");
     const uint8_t *fields = genesis.at + 1 + genesis.at[0];
     require(memcmp(fields, plain, sizeof plain) == 0, "the genesis is not one of the race");
     *v = (struct verifier){.fold = fold, .authors = new_map(sizeof(struct author))};
@@ -157,7 +158,8 @@ static void add_events(struct run *r, struct bytes events, uint32_t cnt, struct 
 
 /* ---- bundles ---- */
 
-/* libsodium's signatures do not require a key of the prime-order subgroup, so that is tested once for each. */
+/* libsodium's signatures do not require a key of the prime-order subgroup, so that is tested once for each.
+ */
 static struct author *author_of(struct verifier *v, const uint8_t *key)
 {
     uint32_t hash = id_hash(key);

@@ -1,7 +1,7 @@
 /* verifier.h: the work of `dsdn-replay --verify`, done by OpenSSL and libsodium.
  *
  * It follows docs/formats/wire.md and state.md, for logs of the race's six events that have one sequencer and
- * no DA layer.  It checks the chain of headers, the hashes of bodies, all keys and signatures, and nonces.  It
+ * no DA layer.  It checks the chain of headers, the hashes of bodies, all keys and signatures, and nonces. It
  * computes the ID of every event, the transcript of outcomes, and at the end the state root.  The race
  * compares these with DSDN's, so neither side can leave out a part.  An invalid batch ends the program. */
 #ifndef DSDN_BENCH_RACE_VERIFIER_H

@@ -2,6 +2,7 @@
 
 {{origin}}                  the release, the protocol and the machine
 {{later NAME}}              nothing, unless that benchmark was measured after the release; then a clause with its machine
+{{... briefly}}             one of these two, with only the name of the processor
 {{NAME | ROW | COLUMN}}     one figure of a benchmark
 {{table NAME...}}           the commands of these benchmarks, and one table of their figures
 {{first N NAME}}            the same with only so many rows
@@ -45,10 +46,13 @@ def table(results: Results, names: list[str], row_max: int | None = None) -> str
 
 def expand(field: str, results: Results) -> str:
     word, *rest = field.split()
+    briefly = rest[-1:] == ["briefly"]
     if word == "origin":
-        return results.origin
+        return re.sub(r";.*\)", ")", results.origin) if briefly else results.origin
     if word == "later":
         machine = run_of(results, rest[0]).later_machine
+        if machine and briefly:
+            return f" (later build, {re.sub(r'.*?\(|;.*', '', machine)})"
         return f", with a later build on {machine}" if machine else ""
     if word == "table":
         return table(results, rest)

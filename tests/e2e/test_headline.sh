@@ -21,8 +21,10 @@ ends 0 bench/headline --small --results results --bin "$bin"
 says "every engine reached the digest ade8e5ddbd3664ad4129ecd727f83c1932bef0cb7aefe93bfdab12ffdeb6f922"
 says "The verdict is canonical"
 says "signature of 5,000 events in"
+says "times unchecked SQLite's. Against SQLite with the same checks it is"
 holds '(.runs | keys) == ["busy", "month", "race", "verify"] and all(.runs[].figures[]; .value > 0)'
-holds '["C loop", "LMDB", "SQLite", "DSDN, verified", "dsdn-replay --verify"] - [.runs.race.figures[].row] == []'
+holds '["C loop", "LMDB", "SQLite", "SQLite, verified", "dsdn-replay --verify", "1,000 authors: dsdn-replay --verify",
+    "New authors: SQLite, verified"] - [.runs.race.figures[].row] == []'
 
 # Both kinds of log have the protocol that the result names, which is the newest.
 protocol=$(jq -r .protocol results)
@@ -35,14 +37,14 @@ for log in log.dsdn net/data/log; do
 done
 
 # ---- an engine with another state loses the race ----
-race=(bench/race/run --bin "$bin" --events 1000 --rounds 1 --inputs stores --only lmdb)
+race=(bench/race/run --bin "$bin" --events 1000 --rounds 1 --inputs stores --only lmdb --logs sequencer)
 ends 0 "${race[@]}" --old "$bin"
-says "Older DSDN, verified"
+says "Older dsdn-replay --verify"
 ends 0 "${race[@]}" --seed 2
-cp stores/race-1000-2/lmdb stores/race-1000-1/
+cp stores/sequencer-1000-2/lmdb stores/sequencer-1000-1/
 ends 2 "${race[@]}"
 says "the digest of lmdb" err
-! grep Rate out || fail "a wrong result has figures"
+! grep 'An event' out || fail "a wrong result has figures"
 
 # ---- a second run measures only what was disturbed, and a failure leaves no old figures ----
 as_listed() { # OPTION...: gives every benchmark an undisturbed result with its command
@@ -93,18 +95,18 @@ says "month ran while other programs" err
 cmp README.md "$source_dir/README.md" || fail "refused figures were published"
 
 as_listed
-edit '(.runs.race.figures[] | select(.column == "Rate")) |= (.value = if .row == "SQLite" then 1e6 else 4e6 end)'
+edit '(.runs.race.figures[] | select(.column == "An event")) |= (.value = if .row == "SQLite" then 400 else 100 end)'
 ends 0 bench/publish results
 says "on another machine" README.md
 without_figures() { sed '/^## Performance/,/^## /{/^## /!d}' "$1"; }
 cmp <(without_figures README.md) <(without_figures "$source_dir/README.md") || fail "the rest of the README has changed"
 page=docs/reference/benchmarks.md
-says "| SQLite | 1,000,000 events/s | 1 |" $page
+says "| SQLite | 400 ns | 1 |" $page
 says "| upload | 12,300 MB |" $page
 while read -r name command; do grep -qxF "$command" $page || fail "the page lacks $name"; done < <(bench/all --list)
 ends 0 python3 -c 'from xml.etree import ElementTree
 *_, before, _, label, last, _ = ElementTree.parse("docs/pictures/race.svg").getroot()
-assert (label.text, 4 * int(last.get("width"))) == ("SQLite", int(before.get("width")))'
+assert (label.text, int(last.get("width"))) == ("SQLite", 4 * int(before.get("width")))'
 ends 0 bench/publish --check
 edit '.machine = "a third machine" | .runs.upload.figures[0].value = 1'
 ends 2 bench/publish --add upload results
@@ -113,6 +115,10 @@ ends 0 bench/publish --add busy results
 says "on another machine:" README.md
 says "with a later build on a third machine" README.md
 says "| upload | 12,300 MB |" $page
+edit '.machine = "4 cores (A fourth; AVX2)"'
+ends 0 bench/publish --add race results
+says "(later build, A fourth)" README.md
+says "with a later build on 4 cores (A fourth; AVX2)" $page
 ends 0 bench/publish --check
 echo "A note." >>$page
 ends 2 bench/publish --check
