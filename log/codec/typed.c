@@ -148,6 +148,8 @@ size_t dsdn_shown(char *text, size_t len)
     size_t to = 0;
     unsigned character;
     for (size_t at = 0, n; at < len; at += n) {
+        while (at < len && text[at] >= ' ' && text[at] <= '~') text[to++] = text[at++]; /* nearly all text */
+        if (at == len) break;
         uint8_t first = (uint8_t)text[at];
         n = first < 0xC0 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
         bool whole = n <= len - at && dsdn_utf8_valid((uint8_t *)text + at, n);

@@ -490,7 +490,7 @@ int dsdn_table_init(struct dsdn_table *t, struct dsdn_state *s, uint32_t number,
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the ring of table %s", desc->name);
     t->indexed = t->ring != NULL;
     int rc = t->asked ? DSDN_OK : new_indexes(t, error);
-    return rc ? rc : dsdn_table_reserve(t, rows ? rows : 1, error);
+    return rc ? rc : dsdn_table_make_room(t, rows ? rows : 1, rows != 0, error); /* most tables stay empty */
 }
 
 void dsdn_table_free(struct dsdn_table *t)

@@ -134,6 +134,7 @@ static void shown(void **state)
                  {"a\u202Eb\u2066c\u2069\u200F\u061C\u2028", "a?b?c????"},
                  {"n\u00A0m \u200D \u2070", "n\u00A0m \u200D \u2070"},
                  {"\x9B" "31m caf\xE9 \xC3", "?31m caf? ?"},
+                 {"\x1F ~\x7F\u202E ~\x80~", "? ~?? ~?~"},
                  {"\xE2\x80", "??"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
