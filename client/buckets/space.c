@@ -19,8 +19,12 @@
 #include "services/host/light_trips.h"
 #include "sinks/transfer/activity.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#define LOCK_ENDING ".lock" /* after the name of a directory */
 
 enum {
     THREADS = 2,
@@ -92,7 +96,7 @@ static int choose_dir(struct client_space *s, struct dsdn_error *error)
         if (s->loop->has_own_key || access(s->dir, F_OK) != 0) s->dir[0] = 0;
         return DSDN_OK;
     }
-    (void)snprintf(name + len, sizeof name - (size_t)len, ".lock");
+    (void)snprintf(name + len, sizeof name - (size_t)len, LOCK_ENDING);
     rc = client_path(a->options.home, "buckets", parent, error);
     if (!rc) rc = dsdn_private_dir_make(parent, error);
     if (!rc && s->loop->has_own_key) rc = dsdn_remove_tree(s->dir, error); /* the caller has a lock of its own */
@@ -142,7 +146,7 @@ static int open_remote(struct client_space *s, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int open_space(struct client_space *s, struct dsdn_error *error)
+static int open_space(struct client_space *s, struct kept_journal *kept, struct dsdn_error *error)
 {
     int rc = waker_open(&s->loop->waker, error);
     if (!rc) rc = workers_new(THREADS, waker_wake, &s->loop->waker, &s->jobs, error);
@@ -163,7 +167,7 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
                                           .is_guest = s->options.is_guest,
                                           .accepts_loss = s->options.accepts_loss,
                                           .writer = s->writer};
-    return space_open(&options, &s->space, error);
+    return space_open_kept(&options, options.read_only ? kept : NULL, &s->space, error);
 }
 
 /* An old copy of the log may show what the network has since replaced or deleted. */
@@ -186,8 +190,8 @@ static int keep_alive_until_upgrade(struct client_space *s, struct dsdn_error *e
     return rc ? rc : agent_require_full(s->client, error);
 }
 
-static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const struct client_space_options *options, struct client_space **space,
-                         struct dsdn_error *error)
+static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const struct client_space_options *options, struct kept_journal *kept,
+                         struct client_space **space, struct dsdn_error *error)
 {
     struct client_space *s = calloc(1, sizeof *s);
     struct client_space_loop *loop = calloc(1, sizeof *loop);
@@ -209,7 +213,7 @@ static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const 
     if (!rc) rc = open_remote(s, error);
     if (!rc && client_space_is_server(s)) remote_act_as_server(s->remote, server);
     if (!rc && options->writes) rc = client_spaces_check_number(a, options->number, error);
-    if (!rc) rc = open_space(s, error);
+    if (!rc) rc = open_space(s, kept, error);
     if (!rc) rc = client_space_turn(s, error);
     if (!rc && options->nodes_only) rc = await_current_log(s, error);
     if (!rc && options->writes && agent_is_outdated(a)) rc = keep_alive_until_upgrade(s, error);
@@ -223,12 +227,18 @@ static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const 
 
 int client_space_open(struct dsdn *a, const struct client_space_options *options, struct client_space **space, struct dsdn_error *error)
 {
-    return open_with_key(a, NULL, options, space, error);
+    return open_with_key(a, NULL, options, NULL, space, error);
+}
+
+int client_space_open_kept(struct dsdn *a, const struct client_space_options *options, struct kept_journal *kept, struct client_space **space,
+                           struct dsdn_error *error)
+{
+    return open_with_key(a, NULL, options, kept, space, error);
 }
 
 int client_space_open_as(struct dsdn *a, const struct dsdn_sign_key *key, bool writes, struct client_space **space, struct dsdn_error *error)
 {
-    return open_with_key(a, key, &(struct client_space_options){.writes = writes}, space, error);
+    return open_with_key(a, key, &(struct client_space_options){.writes = writes}, NULL, space, error);
 }
 
 /* A command that reads shows the spool on top of what the network has. */
@@ -246,12 +256,27 @@ static void warn_of_spool(const struct client_space *s)
         TR_COUNTED(a, status.shown_cnt, "change", "changes"));
 }
 
+/* Writing commands wait for this lock.  A gateway would not, so its directory is left alone.  After a failure the next command tries again. */
+static void drop_settled_journal(const struct client_space *s)
+{
+    char path[AGENT_PATH_LEN + sizeof LOCK_ENDING];
+    struct stat status;
+    if (strcmp(s->dir, s->own_dir) != 0 || !space_journal_is_settled(s->space)) return;
+    (void)snprintf(path, sizeof path, "%s" LOCK_ENDING, s->own_dir);
+    const int lock = open(path, O_RDWR | O_CLOEXEC);
+    if (lock < 0) return;
+    const bool is_own = !fstat(lock, &status) && status.st_uid == geteuid(); /* the owner could not open a journal that root has written */
+    if (is_own && !dsdn_io_lock(&dsdn_io_system, lock, path, NULL)) (void)space_drop_journal(s->space, NULL);
+    close(lock);
+}
+
 void client_space_close(struct client_space *s)
 {
     if (!s) return;
     struct dsdn *a = s->client;
     if (!s->loop->has_own_key) client_space_rent_end(s);
     if (s->space && !s->options.writes) warn_of_spool(s);
+    if (s->space && !s->options.writes && a->connected && !a->stopped) drop_settled_journal(s);
     if (s->jobs) workers_free(s->jobs);
     if (s->space) space_close(s->space);
     if (s->loop->has_own_key && *s->dir) (void)dsdn_remove_tree(s->dir, NULL); /* the next command tries again */

@@ -1,8 +1,10 @@
-/* buckets.c: the operations on buckets.  Each opens the handle's space and closes it again, so other processes can write in between. */
+/* buckets.c: the operations on buckets.  Each opens the handle's space and closes it again, so other processes can write in between.
+ * The handle keeps only what it has read of the journal. */
 #include "sdks/c/visit.h"
 
 #include "client/buckets/bucket_history.h"
 #include "client/buckets/outdated.h"
+#include "client/buckets/space_as.h"
 #include "client/buckets/space_rent.h"
 #include "client/buckets/space_writers.h"
 #include "client/deploy/store.h"
@@ -60,7 +62,8 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
                                              .days = (uint32_t)o->days,
                                              .only_flushes = o->operation == SDK_FLUSH,
                                              .with_deleted = o->operation == SDK_UNDELETE || o->operation == SDK_RESTORE};
-    int rc = client_space_open(client, &how, &v->space, error);
+    if (!call->sdk->journal) call->sdk->journal = kept_journal_new(); /* without one, reads are only slower */
+    int rc = client_space_open_kept(client, &how, call->sdk->journal, &v->space, error);
     if (rc) return rc;
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,

@@ -7,6 +7,7 @@
 #include "client/folders/address.h"
 #include "client/key_backup.h"
 #include "client/money/rent.h"
+#include "sinks/buckets/reader.h"
 
 #include <errno.h>
 #include <openssl/crypto.h>
@@ -130,6 +131,7 @@ static void *serve(void *self)
     pthread_mutex_unlock(&sdk->lock);
     sdk_local_forget_all(sdk);
     sdk_output_forget_all(sdk);
+    kept_journal_free(sdk->journal);
     dsdn_close(sdk->client);
     free(sdk->gateway);
     return NULL;

@@ -29,6 +29,7 @@ struct dsdn_sdk {
     /* Only the thread uses these. */
     struct dsdn *client; /* NULL until `connect` has succeeded */
     uint32_t space;
+    struct kept_journal *journal; /* of that space; NULL until a call has opened it */
     uint64_t rent_warning_ms; /* when the rent is checked next */
     struct dsdn_error row_lost; /* during the current call, whose result is then void */
     char *gateway; /* NULL: the default */

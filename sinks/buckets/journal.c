@@ -1,8 +1,9 @@
 #include "sinks/buckets/private.h"
 
 #include "log/remedy.h"
-#include "sinks/publish/journal.h"
+#include "sinks/buckets/reader.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -32,13 +33,14 @@ bool journal_next(const struct dsdn_text *records, size_t *at, struct dsdn_view 
     return true;
 }
 
+/* The first origin is that of this run, which a reader never uses. */
 static bool put_space(struct dsdn_text *to, const struct space *s, uint64_t serial)
 {
-    size_t cnt = s->origin_cnt;
+    size_t first = s->options.read_only, cnt = s->origin_cnt - first;
     uint8_t record[SPACE_LEN + sizeof s->origins] = {JOURNAL_SPACE};
     memcpy(record + 1, s->options.key->public_key, 32);
     dsdn_store64(record + 33, serial);
-    memcpy(record + SPACE_LEN, s->origins, 8 * cnt);
+    memcpy(record + SPACE_LEN, s->origins + first, 8 * cnt);
     return journal_put(to, record, SPACE_LEN + 8 * cnt);
 }
 
@@ -104,19 +106,94 @@ static int read_record(void *self, const uint8_t *record, size_t len, struct dsd
     return fail_memory(error);
 }
 
-int journal_open(struct space *s, struct dsdn_error *error)
+static int describe_file(struct space *s, char path[PATH_CAP], struct dsdn_journal_options *file, struct dsdn_error *error)
 {
     const struct space_options *o = &s->options;
+    *file = (struct dsdn_journal_options){o->io, path, DSDN_JOURNAL_BUCKETS, o->genesis, TRANSACTION_MAX, read_record, s};
+    return snprintf(path, PATH_CAP, "%s/journal", o->dir) < PATH_CAP ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "the path of the spool is too long");
+}
+
+/* A writer goes through the whole file, and a reader through what it has not read yet. */
+static int read_file(struct space *s, struct dsdn_error *error)
+{
     struct journal *j = &s->journal;
+    struct dsdn_journal_options file;
     char path[PATH_CAP];
     uint64_t cut;
     bool created;
+    int rc = describe_file(s, path, &file, error);
+    if (rc) return rc;
+    return s->options.read_only ? dsdn_journal_read_on(&file, &j->place, &cut, error) : dsdn_journal_open(&file, &j->file, &created, &cut, error);
+}
+
+/* ---- kept journals ---- */
+
+struct kept_journal {
+    struct space *holder; /* has the transactions and nothing else, and never sees the log; NULL: nothing is kept */
+    uint8_t owner[32];
+};
+
+struct kept_journal *kept_journal_new(void)
+{
+    return calloc(1, sizeof(struct kept_journal));
+}
+
+static void discard(struct kept_journal *kept)
+{
+    space_close(kept->holder);
+    kept->holder = NULL;
+}
+
+void kept_journal_free(struct kept_journal *kept)
+{
+    if (kept) discard(kept);
+    free(kept);
+}
+
+static int catch_up(struct kept_journal *kept, const struct space_options *o, struct dsdn_error *error)
+{
+    if (!dsdn_equal32(kept->owner, o->key->public_key)) discard(kept);
+    if (!kept->holder && !(kept->holder = calloc(1, sizeof *kept->holder))) return fail_memory(error);
+    memcpy(kept->owner, o->key->public_key, 32);
+    kept->holder->options = *o;
+    int rc = read_file(kept->holder, error);
+    kept->holder->options = (struct space_options){0}; /* what they point to may end with the borrower */
+    if (rc) discard(kept);
+    return rc;
+}
+
+/* What a reader learns from the log is in its own buckets, and it neither adds nor frees a transaction. */
+static int borrow(struct space *s, struct kept_journal *kept, struct dsdn_error *error)
+{
+    /* Whatever keeps it from going on, such as a rewritten file, makes it read from the start. */
+    int rc = kept->holder && !catch_up(kept, &s->options, NULL) ? DSDN_OK : catch_up(kept, &s->options, error);
+    if (rc) return rc;
+    const struct space *holder = kept->holder;
+    s->journal.is_borrowed = true;
+    s->journal.place = holder->journal.place;
+    s->serial = holder->serial;
+    for (; s->origin_cnt < holder->origin_cnt; s->origin_cnt++) s->origins[s->origin_cnt] = holder->origins[s->origin_cnt];
+    for (const struct bucket *from = holder->buckets; from; from = from->next) {
+        struct bucket *b = space_own_bucket(s, from->id.head);
+        if (!b) return fail_memory(error);
+        b->first = from->first;
+        b->last = from->last;
+        b->pending = from->pending;
+        b->moves = from->moves;
+        b->noted = from->noted;
+    }
+    return DSDN_OK;
+}
+
+int journal_open(struct space *s, struct kept_journal *kept, struct dsdn_error *error)
+{
+    const struct space_options *o = &s->options;
+    struct journal *j = &s->journal;
+    assert(!kept || o->read_only);
     dsdn_text_init(&j->queue, SIZE_MAX / 2, 0);
     j->batch = j->rewrite = j->queue;
     if (!o->dir || !o->key) return DSDN_OK;
-    if (snprintf(path, sizeof path, "%s/journal", o->dir) >= (int)sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "the path of the spool is too long");
-    const struct dsdn_journal_options file = {o->io, path, DSDN_JOURNAL_BUCKETS, o->genesis, TRANSACTION_MAX, read_record, s};
-    int rc = o->read_only ? dsdn_journal_read(&file, &cut, error) : dsdn_journal_open(&file, &j->file, &created, &cut, error);
+    int rc = kept ? borrow(s, kept, error) : read_file(s, error);
     if (error_is_damage(rc))
         error_add_remedy(error, "to go on without the writes that were not committed, move the folder of this file away");
     j->durable = s->serial;
@@ -243,9 +320,38 @@ void journal_close(struct space *s)
     struct journal *j = &s->journal;
     if (j->file && s->packs && !j->failure.code) start_job(s, NULL);
     if (j->file) dsdn_journal_close(j->file);
+    for (struct bucket *b = s->buckets; j->is_borrowed && b; b = b->next) b->first = b->last = NULL;
     dsdn_text_free(&j->queue);
     dsdn_text_free(&j->batch);
     dsdn_text_free(&j->rewrite);
+}
+
+/* ---- for readers ---- */
+
+static int pass_over(void *, const uint8_t *, size_t, struct dsdn_error *)
+{
+    return DSDN_OK;
+}
+
+int space_drop_journal(struct space *s, struct dsdn_error *error)
+{
+    struct dsdn_journal_place now = s->journal.place;
+    struct dsdn_journal_options options;
+    struct dsdn_journal *file = NULL;
+    struct dsdn_text idle;
+    char path[PATH_CAP];
+    uint64_t cut;
+    bool created;
+    dsdn_text_init(&idle, SIZE_MAX / 2, 0);
+    int rc = describe_file(s, path, &options, error);
+    options.record = pass_over;
+    if (!rc) rc = dsdn_journal_open(&options, &file, &created, &cut, error);
+    if (!rc) rc = dsdn_journal_read_on(&options, &now, &cut, error); /* with the lock, so it stays true */
+    if (!rc && now.end != s->journal.place.end) rc = dsdn_fail(error, DSDN_E_ROLLED_BACK, "%s has grown since it was read", path);
+    if (!rc) rc = put_space(&idle, s, s->serial) ? dsdn_journal_rewrite(file, append_live, &idle, error) : fail_memory(error);
+    dsdn_journal_close(file);
+    dsdn_text_free(&idle);
+    return rc;
 }
 
 /* ---- for the mirror ---- */

@@ -4,11 +4,14 @@
 
 #include "log/json.h"
 #include "sinks/buckets/space.h"
+#include "sinks/publish/journal.h"
 
 enum journal_record { JOURNAL_SPACE = 1, JOURNAL_TRANSACTION, JOURNAL_PUBLISHED };
 
 struct journal {
     struct dsdn_journal *file; /* NULL: the space is only read */
+    struct dsdn_journal_place place; /* up to which a space that is only read has read it */
+    bool is_borrowed;          /* the transactions belong to a kept journal (reader.h) */
     struct dsdn_text queue;    /* records that wait for the next job, each behind its length */
     bool introduced;           /* the origin of this run has been queued */
     uint64_t durable;          /* the serial of the last transaction that is synced */
@@ -29,8 +32,10 @@ struct journal {
 
 struct transaction;
 
-/* journal_open reads the transactions into the space. */
-int journal_open(struct space *s, struct dsdn_error *error);
+struct kept_journal;
+
+/* journal_open reads the transactions into the space, or borrows them from `kept` unless that is NULL. */
+int journal_open(struct space *s, struct kept_journal *kept, struct dsdn_error *error);
 /* journal_close first writes what is queued. */
 void journal_close(struct space *s);
 void journal_step(struct space *s);

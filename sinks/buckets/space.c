@@ -2,6 +2,7 @@
 #include "sinks/buckets/lifecycle.h"
 #include "sinks/buckets/mirror.h"
 #include "sinks/buckets/map_private.h"
+#include "sinks/buckets/reader.h"
 #include "sinks/buckets/retain.h"
 #include "sinks/buckets/tails_private.h"
 
@@ -256,6 +257,11 @@ static int make_directory(const struct space_options *o, struct dsdn_error *erro
 
 int space_open(const struct space_options *options, struct space **space, struct dsdn_error *error)
 {
+    return space_open_kept(options, NULL, space, error);
+}
+
+int space_open_kept(const struct space_options *options, struct kept_journal *kept, struct space **space, struct dsdn_error *error)
+{
     struct space *s = calloc(1, sizeof *s);
     if (!s) return fail_memory(error);
     struct space_options *o = &s->options;
@@ -280,7 +286,7 @@ int space_open(const struct space_options *options, struct space **space, struct
     s->blocks = run_cache_new(o->memory_max / 4);
     s->map_blocks = run_cache_new(o->memory_max / 8);
     int rc = s->blocks && s->map_blocks ? make_directory(o, error) : fail_memory(error);
-    if (!rc) rc = journal_open(s, error); /* first: it has the lock, and a reader must find the packs that it names */
+    if (!rc) rc = journal_open(s, kept, error); /* first: it has the lock, and a reader must find the packs that it names */
     if (!rc) rc = spool_mirror_open(s, error);
     if (!rc) rc = packs_open(&packs, &s->packs, error);
     if (!rc) rc = fill_open(s, error);

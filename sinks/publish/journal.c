@@ -1,6 +1,5 @@
 #include "sinks/publish/journal.h"
 
-#include "log/array.h"
 #include "log/hash.h"
 #include "log/source.h"
 
@@ -14,6 +13,7 @@
 /* More bytes than one sync leaves behind are no torn tail. */
 #define TAIL_MAX ((uint64_t)256 << 20)
 #define GATHERED_MAX ((size_t)256 << 10)
+#define WINDOW       ((size_t)64 << 10)
 
 static const uint8_t file_magic[8] = {'D', 'S', 'D', 'N', 'J', 'N', 'L', '1'};
 
@@ -99,53 +99,77 @@ static int judge_tail(const struct dsdn_journal *j, uint64_t at, uint64_t size, 
     return rc;
 }
 
-static int read_record(struct dsdn_journal *j, uint64_t at, uint64_t size, uint8_t **buffer, size_t *cap,
-                       size_t *len, struct dsdn_error *error)
+/* The bytes of the file from `at` on that were read last. */
+struct window {
+    struct dsdn_buffer buffer;
+    uint64_t at, file_size;
+};
+
+/* The file has these bytes.  `at` never goes back. */
+static int look_through(const struct dsdn_journal *j, struct window *w, uint64_t at, size_t len, const uint8_t **bytes,
+                        struct dsdn_error *error)
 {
-    uint8_t head[DSDN_JOURNAL_RECORD_LEN];
+    if (at + len > w->at + w->buffer.len) {
+        const size_t ahead = w->file_size - at < WINDOW ? (size_t)(w->file_size - at) : WINDOW;
+        const size_t wanted = len > ahead ? len : ahead;
+        if (dsdn_buffer_reserve(&w->buffer, wanted, NULL)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a record of %s", j->path);
+        int rc = dsdn_io_read_at(j->io, j->fd, w->buffer.bytes, wanted, at, j->path, error);
+        if (rc) return rc;
+        w->at = at;
+        w->buffer.len = wanted;
+    }
+    *bytes = w->buffer.bytes + (at - w->at);
+    return DSDN_OK;
+}
+
+/* *len 0: no whole record is there. */
+static int read_record(const struct dsdn_journal *j, struct window *w, uint64_t at, const uint8_t **record, size_t *len,
+                       struct dsdn_error *error)
+{
     *len = 0;
-    if (size - at < sizeof head) return DSDN_OK;
-    int rc = dsdn_io_read_at(j->io, j->fd, head, sizeof head, at, j->path, error);
+    if (w->file_size - at < DSDN_JOURNAL_RECORD_LEN) return DSDN_OK;
+    int rc = look_through(j, w, at, DSDN_JOURNAL_RECORD_LEN, record, error);
     if (rc) return rc;
-    uint32_t payload = dsdn_load32(head + 4);
-    if (dsdn_load32(head) != RECORD_MAGIC || !payload || payload > j->payload_max ||
-        payload > size - at - sizeof head)
+    uint32_t payload = dsdn_load32(*record + 4);
+    if (dsdn_load32(*record) != RECORD_MAGIC || !payload || payload > j->payload_max ||
+        payload > w->file_size - at - DSDN_JOURNAL_RECORD_LEN)
         return DSDN_OK;
-    size_t all = sizeof head + (size_t)payload;
-    if (!ARRAY_RESERVE(*buffer, *cap, all)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a record of %s", j->path);
-    memcpy(*buffer, head, sizeof head);
-    rc = dsdn_io_read_at(j->io, j->fd, *buffer + sizeof head, payload, at + sizeof head, j->path, error);
-    if (!rc) *len = record_at(j, *buffer, all);
+    size_t all = DSDN_JOURNAL_RECORD_LEN + (size_t)payload;
+    rc = look_through(j, w, at, all, record, error);
+    if (!rc) *len = record_at(j, *record, all);
     return rc;
 }
 
-/* Hands out all records up to one that is not whole, where *end is then.  *durable: as the last one says. */
-static int walk(struct dsdn_journal *j, const struct dsdn_journal_options *options, uint64_t size,
-                uint64_t *end, uint64_t *durable, struct dsdn_error *error)
+/* Hands out the records behind *place up to one that is not whole, and moves *place past them. */
+static int walk(const struct dsdn_journal *j, const struct dsdn_journal_options *options, uint64_t size,
+                struct dsdn_journal_place *place, struct dsdn_error *error)
 {
-    uint8_t *buffer = NULL;
-    size_t cap = 0, len = 0;
+    struct window w = {.file_size = size};
+    const uint8_t *record;
+    size_t len;
     int rc = DSDN_OK;
-    *end = *durable = DSDN_JOURNAL_HEADER_LEN;
-    while (!rc && *end < size) {
-        rc = read_record(j, *end, size, &buffer, &cap, &len, error);
+    memcpy(place->salt, j->salt, sizeof j->salt);
+    if (!place->end) place->end = DSDN_JOURNAL_HEADER_LEN;
+    while (!rc && place->end < size) {
+        rc = read_record(j, &w, place->end, &record, &len, error);
         if (rc || !len) break;
-        rc = options->record(options->self, buffer + DSDN_JOURNAL_RECORD_LEN, len - DSDN_JOURNAL_RECORD_LEN,
+        rc = options->record(options->self, record + DSDN_JOURNAL_RECORD_LEN, len - DSDN_JOURNAL_RECORD_LEN,
                              error);
-        if (rc) dsdn_error_at(error, j->path, *end);
-        *durable = dsdn_load64(buffer + 8);
-        *end += len;
+        if (rc) dsdn_error_at(error, j->path, place->end);
+        memcpy(place->last, record, sizeof place->last);
+        place->end += len;
     }
-    free(buffer);
+    dsdn_buffer_free(&w.buffer);
     return rc;
 }
 
 static int replay(struct dsdn_journal *j, const struct dsdn_journal_options *options, uint64_t size,
                   uint64_t *cut, struct dsdn_error *error)
 {
-    uint64_t at, durable;
-    int rc = walk(j, options, size, &at, &durable, error);
+    struct dsdn_journal_place place = {0};
+    int rc = walk(j, options, size, &place, error);
     if (rc) return rc;
+    const uint64_t at = place.end, durable = at > DSDN_JOURNAL_HEADER_LEN ? dsdn_load64(place.last + 8) : at;
     if (at < size) rc = judge_tail(j, at, size, error);
     /* What the process before left unsynced is here, and is believed from now on: bytes and name. */
     if (!rc) rc = dsdn_io_settle(j->io, j->fd, durable, at, j->path, error);
@@ -224,21 +248,42 @@ int dsdn_journal_open(const struct dsdn_journal_options *options, struct dsdn_jo
     return DSDN_OK;
 }
 
+/* The salt does not tell a file from a copy of it that went on differently, nor from one that release 0.5.0 has rewritten.  The last
+ * record does. */
+static int check_place(const struct dsdn_journal *j, const struct dsdn_journal_place *place, uint64_t size, struct dsdn_error *error)
+{
+    uint8_t found[DSDN_JOURNAL_RECORD_LEN];
+    if (place->end <= DSDN_JOURNAL_HEADER_LEN) return DSDN_OK;
+    if (size >= place->end && memcmp(j->salt, place->salt, sizeof j->salt) == 0) {
+        const uint64_t at = place->end - sizeof found - dsdn_load32(place->last + 4);
+        int rc = dsdn_io_read_at(j->io, j->fd, found, sizeof found, at, j->path, error);
+        if (rc || memcmp(found, place->last, sizeof found) == 0) return rc;
+    }
+    return dsdn_fail_at(error, DSDN_E_ROLLED_BACK, j->path, DSDN_NO_OFFSET, "the journal has been replaced since it was read");
+}
+
 int dsdn_journal_read(const struct dsdn_journal_options *options, uint64_t *left, struct dsdn_error *error)
+{
+    return dsdn_journal_read_on(options, &(struct dsdn_journal_place){0}, left, error);
+}
+
+int dsdn_journal_read_on(const struct dsdn_journal_options *options, struct dsdn_journal_place *place, uint64_t *left,
+                         struct dsdn_error *error)
 {
     struct dsdn_journal j = {.io = options->io,
                              .fd = -1,
                              .kind = options->kind,
                              .payload_max = options->payload_max,
                              .path = (char *)(uintptr_t)options->path};
-    uint64_t size = 0, end = 0, durable;
+    uint64_t size = 0;
     memcpy(j.genesis, options->genesis, 32);
     int rc = dsdn_io_open(j.io, j.path, O_RDONLY, 0, &j.fd, error);
     if (rc) return rc;
     rc = look_at(&j, &size, error);
-    if (!rc) rc = walk(&j, options, size, &end, &durable, error);
+    if (!rc) rc = check_place(&j, place, size, error);
+    if (!rc) rc = walk(&j, options, size, place, error);
     j.io->close(j.io->self, j.fd);
-    *left = size - end;
+    *left = size > place->end ? size - place->end : 0;
     return rc;
 }
 
@@ -346,6 +391,7 @@ int dsdn_journal_rewrite(struct dsdn_journal *j,
     to.is_stuck = false;
     to.gathered = (struct dsdn_buffer){0};
     to.end = to.durable = DSDN_JOURNAL_HEADER_LEN;
+    dsdn_store64(to.salt, dsdn_load64(j->salt) + 1);
     header_encode(&to, header);
     rc = dsdn_io_open(j->io, j->fresh, O_RDWR | O_CREAT | O_TRUNC, 0600, &to.fd, error);
     if (!rc) rc = dsdn_io_lock(j->io, to.fd, j->fresh, error);
@@ -368,6 +414,7 @@ int dsdn_journal_rewrite(struct dsdn_journal *j,
      */
     j->io->close(j->io->self, j->fd);
     j->fd = to.fd;
+    memcpy(j->salt, to.salt, sizeof j->salt);
     j->end = j->durable = to.end;
     j->gathered.len = 0;
     j->is_stuck = false;

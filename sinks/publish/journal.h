@@ -15,6 +15,7 @@
  * record.
  *
  * A rewritten file is synced before it gets its name, so each of its records counts all before it as durable.
+ * Its salt is one higher, which tells readers that it is another file.
  *
  * After a failed sync the handle is poisoned: every later write returns that error, because what is on disk
  * is not known.  A failed write is not: nothing was taken. */
@@ -60,6 +61,17 @@ int dsdn_journal_open(const struct dsdn_journal_options *options, struct dsdn_jo
 /* dsdn_journal_read hands out the records of a file that may be in use, or damaged: it takes no lock and
  * writes nothing.  *left: bytes from the first record on that is not whole. */
 int dsdn_journal_read(const struct dsdn_journal_options *options, uint64_t *left, struct dsdn_error *error);
+
+/* How far a file has been read.  It starts zeroed. */
+struct dsdn_journal_place {
+    uint64_t end;                          /* of the last record */
+    uint8_t last[DSDN_JOURNAL_RECORD_LEN]; /* the start of that record */
+    uint8_t salt[8];
+};
+/* dsdn_journal_read_on is dsdn_journal_read for the records behind *place, which it moves past them.  ROLLED_BACK: the
+ * file no longer begins with the records before *place, and none was handed out. */
+int dsdn_journal_read_on(const struct dsdn_journal_options *options, struct dsdn_journal_place *place, uint64_t *left,
+                         struct dsdn_error *error);
 void dsdn_journal_close(struct dsdn_journal *journal);
 
 /* dsdn_journal_append writes one record made of cnt parts (at most DSDN_JOURNAL_PARTS_MAX).  Durable after

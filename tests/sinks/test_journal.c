@@ -173,6 +173,7 @@ static void bytes(void **state)
         file_is_made();
         if (life) {
             must(rewrite(test_error()));
+            dsdn_store64(salt, dsdn_load64(salt) + 1);
             make_header(DSDN_JOURNAL_SIGNER, salt);
             make_record("live", HEADER);
             continue;
@@ -264,6 +265,44 @@ static void damage_after_a_rewrite_is_not_cut_off(void **state)
     assert_int_equal(pwrite(fd, "x", 1, HEADER + RECORD), 1);
     close(fd);
     assert_int_equal(open_it(NULL), DSDN_E_CHECKSUM);
+}
+
+static int read_on(struct dsdn_journal_place *place)
+{
+    heard[0] = 0;
+    return dsdn_journal_read_on(&options, place, &cut, NULL);
+}
+
+static void a_reader_goes_on_in_the_same_file_only(void **state)
+{
+    struct dsdn_journal_place place = {0};
+    (void)state;
+    make_one();
+    const size_t second = make_record("two", HEADER);
+    spew(file.text, made, made_len - 1);
+    must(read_on(&place));
+    assert_string_equal(heard, "one.");
+    spew(file.text, made, made_len);
+    must(read_on(&place));
+    assert_string_equal(heard, "two.");
+    must(read_on(&place));
+    assert_string_equal(heard, "");
+
+    made_len = second;
+    spew(file.text, made, made_len);
+    assert_int_equal(read_on(&place), DSDN_E_ROLLED_BACK);
+    make_record("TWO", HEADER);
+    make_record("more", HEADER);
+    spew(file.text, made, made_len);
+    assert_int_equal(read_on(&place), DSDN_E_ROLLED_BACK);
+    assert_string_equal(heard, "");
+
+    must(open_it(test_error()));
+    must(dsdn_journal_rewrite(journal, write_two, NULL, test_error()));
+    place = (struct dsdn_journal_place){0};
+    must(read_on(&place));
+    must(dsdn_journal_rewrite(journal, write_two, NULL, test_error()));
+    assert_int_equal(read_on(&place), DSDN_E_ROLLED_BACK);
 }
 
 static void what_is_refused(void **state)
@@ -391,6 +430,7 @@ int main(void)
                                        CASE(torn_at_each_byte),
                                        CASE(damaged_at_each_byte),
                                        CASE(damage_after_a_rewrite_is_not_cut_off),
+                                       CASE(a_reader_goes_on_in_the_same_file_only),
                                        CASE(what_is_refused),
                                        cmocka_unit_test(steps)};
     return cmocka_run_group_tests(tests, NULL, NULL);
