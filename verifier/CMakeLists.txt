@@ -41,7 +41,7 @@ list(FILTER sources EXCLUDE REGEX "^log/store/(index|remove_tree|ssh_agent|suspe
 list(FILTER sources EXCLUDE REGEX "^log/codec/(lines|filter|random_event|key_file|key_guard|batch_builder)|/(avx|neon|shani|armv8)")
 list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|reducer_check|nearest))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c|plan/where.c")
-# What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
+# What dsdn-replay needs for an archive or a folder of days, in one process and without saved progress.
 take(audit progress driver/replay questions/prove questions/row)
 take(audit/derive celestia celestia_follow more open opening place proven_log session source verified warnings)
 take(audit/check conduct_text findings ledger migration onlooker run scan second_pass start watch)
@@ -66,6 +66,8 @@ set(flags -std=gnu23 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${
 list(APPEND replaced_in_statemachine/engine/proof.c dsdn_proof_make)
 list(APPEND replaced_in_roles/storage/ahead.c dsdn_storage_events_ahead)
 list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_receipts_deadlines_ahead)
+# Files whose threads only compute, and so may be started (include/pthread.h).
+set(computing statemachine/engine/workers.c statemachine/engine/roots.c statemachine/state/tree.c)
 
 # A precompiled header halves the time for most files that read the state.  It contains paths of this clone, so ccache does not store it, and
 # reads the .sum in its place (CCACHE_PCH_EXTSUM).  The probe changes with the compiler, whose own date may not.
@@ -78,6 +80,12 @@ foreach(level -Os -Oz)
                      COMMAND ${clang} ${header} -Xclang -fno-pch-timestamp -MD -MF roles${level}.pch.d -o roles${level}.pch)
 endforeach()
 
+macro(compile object)
+  add_custom_command(OUTPUT ${object} DEPENDS ${root}/${source} ${precompiled} DEPFILE ${object}.d VERBATIM
+                     COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${clang} ${flags} ${ARGN} -MD -MF ${object}.d -c ${root}/${source} -o ${object}
+                     COMMENT "Building WebAssembly object ${object}")
+endmacro()
+
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
@@ -85,6 +93,8 @@ foreach(source ${sources})
     set(own -Oz) # these run once for a log or a batch, or not at all
   elseif(source MATCHES "^(log/(archive/.*|error|io|ed25519/(sign|self_test)|hash/self_test|codec/(json.*|typed.*))|roles/events|verifier/(absent|audit|file|file_system|http|portable/json|verifier))\\.c$")
     set(own -Oz) # a replay spends little time in these
+  elseif(source MATCHES "^log/ed25519/(portable|simd128)\\.c$")
+    set(own -Os -DDSDN_ED25519_CALLS) # V8 would put all products into one function, which then takes a third longer
   elseif(source MATCHES "^statemachine/(engine/|follow/|state/(group|ordered|ring|state|system|table_|tree))")
     set(own -Os)
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|sinks/exec/wasm/exact|statemachine|verifier)")
@@ -96,29 +106,54 @@ foreach(source ${sources})
   foreach(name ${replaced_in_${source}})
     list(APPEND own -D${name}=unused_${name})
   endforeach()
-  if(source STREQUAL "verifier/simd.c")
+  if(source MATCHES "^(verifier/simd|log/ed25519/simd128)\\.c$")
     list(APPEND own -msimd128)
+  endif()
+  if(source IN_LIST computing)
+    list(APPEND own -DVERIFIER_THREADS_COMPUTE)
   endif()
   set(precompiled "")
   file(READ ${root}/${source} text)
+  # The two modules share all other objects.
+  if(source MATCHES "^log/ed25519/(ed25519|relaxed)\\.c$")
+    compile(threads-${object} ${own} -matomics -mrelaxed-simd)
+    list(APPEND threads_objects threads-${object})
+  elseif(text MATCHES "__atomic_|stdatomic|_Atomic|hread_local|fork_join\\.h|ed25519/verify\\.h")
+    compile(threads-${object} ${own} -matomics)
+    list(APPEND threads_objects threads-${object})
+  else()
+    list(APPEND threads_objects ${object})
+  endif()
   if(source MATCHES "^(audit|roles|views)/" AND NOT replaced_in_${source} AND NOT text MATCHES "#define.*#include [^\n]*\\.h")
     set(precompiled ${CMAKE_CURRENT_BINARY_DIR}/roles${own}.pch)
     list(APPEND own -include-pch roles${own}.pch)
   endif()
-  add_custom_command(OUTPUT ${object} DEPENDS ${root}/${source} ${precompiled} DEPFILE ${object}.d VERBATIM
-                     COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${clang} ${flags} ${own} -MD -MF ${object}.d -c ${root}/${source} -o ${object}
-                     COMMENT "Building WebAssembly object ${source}")
+  compile(${object} ${own})
   list(APPEND objects ${object})
 endforeach()
 
-# The stack comes first, so that an overflow traps.  The module with function names, for profiles, is named.wasm.
-set(link ${clang} -mexec-model=reactor -Wl,--stack-first,-z,stack-size=2097152,--max-memory=4294967296,--fatal-warnings,--error-limit=0
+# The stack comes first, so that an overflow traps.  The modules with function names, for profiles and tests, are named*.wasm.
+set(link ${clang} -mexec-model=reactor -Wl,--stack-first,-z,stack-size=2097152,--fatal-warnings,--error-limit=0
          -Wl,--export=malloc,--export=free,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/absent.txt)
 set(stripped -Wl,--strip-all,--compress-relocations)
+set(named -Wl,--strip-debug,--export-table,--export=dsdn_ed25519_backends)
+set(own_memory -Wl,--max-memory=4294967296)
 add_custom_command(OUTPUT dist/verifier.wasm DEPENDS ${objects} absent.txt VERBATIM
                    COMMAND ${CMAKE_COMMAND} -E make_directory dist
-                   COMMAND ${link} ${objects} -Wl,--strip-debug -o named.wasm
-                   COMMAND ${link} ${objects} ${stripped} -o dist/verifier.wasm)
+                   COMMAND ${link} ${own_memory} ${objects} ${named} -o named.wasm
+                   COMMAND ${link} ${own_memory} ${objects} ${stripped} -o dist/verifier.wasm)
+
+# The linker refuses a shared memory if an object has lost its atomics or thread-local variables.  wasi-libc has, with errno.  So the first
+# link checks our objects without it.  If that fails, the pattern above has missed a file, or CMake has not run since it changed.
+set(shared_memory -Wl,--shared-memory,--import-memory,--export-memory,--max-memory=4294967296)
+set(with_threads ${shared_memory} -Wl,--no-check-features,--export=__stack_pointer
+                 -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=aligned_alloc,--wrap=free
+                 -Wl,--wrap=posix_memalign,--wrap=__libc_malloc,--wrap=__libc_calloc,--wrap=__libc_free) # threads.c lacks these, as nothing calls them
+add_custom_command(OUTPUT dist/verifier-threads.wasm DEPENDS ${threads_objects} absent.txt VERBATIM
+                   COMMAND ${CMAKE_COMMAND} -E make_directory dist
+                   COMMAND ${clang} -nostdlib -Wl,--no-entry,--allow-undefined ${shared_memory} ${threads_objects} -o checked.wasm
+                   COMMAND ${link} ${with_threads} ${threads_objects} ${named} -o named-threads.wasm
+                   COMMAND ${link} ${with_threads} ${threads_objects} ${stripped} -o dist/verifier-threads.wasm)
 
 set(api index.js index.d.ts node.js verify.js package.json)
 list(TRANSFORM api PREPEND ${root}/sdks/node/browser/)
@@ -128,7 +163,7 @@ add_custom_command(OUTPUT dist/verifier.html capsule.html VERBATIM
                    COMMAND ${CMAKE_COMMAND} -E copy ${api} dist
                    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack verifier dist/verifier.wasm dist/verifier.html
                    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack capsule dist/verifier.wasm capsule.html)
-add_custom_target(verifier ALL DEPENDS dist/verifier.html)
+add_custom_target(verifier ALL DEPENDS dist/verifier.html dist/verifier-threads.wasm)
 
 add_dependencies(dsdn_capsule_page verifier)
 target_compile_definitions(dsdn_capsule_page PRIVATE CAPSULE_PAGE="${CMAKE_CURRENT_BINARY_DIR}/capsule.html")

@@ -37,6 +37,7 @@ bool verifier_option(const char *name, const char *value)
         {"from", .text = &options.from},
         {"genesis", .text = &options.genesis},
         {"genesis-hash", .text = &genesis_hex},
+        {"jobs", .number = &options.jobs, .most = JOBS_MAX},
         {"json", .flag = &options.json},
         {"known", .text = &options.known},
         {"max-errors", .number = &options.max_errors, .most = 1000000},

@@ -44,6 +44,11 @@ IMPORT("now") double host_now(void);   /* monotonic, in ms */
 IMPORT("date") double host_date(void); /* ms since 1970 */
 IMPORT("sleep") void host_sleep(unsigned ms);
 
+/* Only verifier-threads.wasm has these two (threads.c).  The host makes another instance on the same memory, in a thread of its own.  There it
+ * sets the stack pointer to `top`, and calls verifier_carry, which does not return. */
+IMPORT("startCarrier") void host_start_carrier(void *top);
+EXPORT("carry") void verifier_carry(void *top);
+
 /* An instance audits one log.  Before that, it gets each option by its name in audit.c; both strings must stay.  False: there is no such. */
 EXPORT("option") bool verifier_option(const char *name, const char *value);
 

@@ -1,4 +1,4 @@
-/* simd.c: SHA-256 in eight lanes, which are two vectors of WebAssembly.  The build compiles only this file with SIMD. */
+/* simd.c: SHA-256 in eight lanes, which are two vectors of WebAssembly. */
 #include "verifier/verifier.h"
 
 #include "log/hash/plan.h"

@@ -5,7 +5,6 @@
 
 #include "log/cpu.h"
 #include "log/hash.h"
-#include "log/machine.h"
 #include "net/clock.h"
 
 #include <errno.h>
@@ -39,26 +38,23 @@ unsigned dsdn_cpu_usable(void)
     return 1;
 }
 
-unsigned dsdn_machine_threads(unsigned wanted)
-{
-    (void)wanted;
-    return 1;
-}
-
 uint32_t dsdn_crc32c(uint32_t crc, const void *bytes, size_t len)
 {
     return portable_crc32c(crc, bytes, len);
 }
 
-/* Each growth of the memory can start the host's garbage collector, so malloc gets it in large steps. */
+/* Each growth of the memory can start the host's garbage collector, so malloc gets it in large steps.  A shared memory has its full
+ * size from the start. */
 void *sbrk(intptr_t increment)
 {
     enum { PAGE = 1 << 16, SPARE_PAGES = 512 };
-    static size_t spare;
-    const size_t wanted = (size_t)increment / PAGE, first = __builtin_wasm_memory_size(0) - spare;
+    extern char __heap_base;
+    static size_t given;
+    const size_t wanted = (size_t)increment / PAGE, first = ((size_t)&__heap_base + PAGE - 1) / PAGE + given;
+    const size_t spare = __builtin_wasm_memory_size(0) - first;
     const bool has_room = wanted <= spare || __builtin_wasm_memory_grow(0, wanted - spare + SPARE_PAGES) != SIZE_MAX ||
                           __builtin_wasm_memory_grow(0, wanted - spare) != SIZE_MAX;
     if (!has_room) return errno = ENOMEM, (void *)-1;
-    spare = __builtin_wasm_memory_size(0) - first - wanted;
+    given += wanted;
     return (void *)(first * PAGE);
 }

@@ -169,6 +169,9 @@ static bool gains_from_head_start(const struct audit_options *o, const struct au
 
 static void choose_division(const struct audit_options *o, struct audit_plan *p, unsigned jobs)
 {
+#ifdef __wasm__
+    jobs = 1; /* a division needs processes, and the verifier has only threads */
+#endif
     if (!o->verify || (jobs == 1 && !o->checkpoints && !p->errand.brings_ranges)) return;
     const char *reason = needs_one_pass(o, p);
     const bool has_one_thread = jobs == 1 && !o->resume && !p->errand.brings_ranges;

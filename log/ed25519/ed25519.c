@@ -12,6 +12,11 @@ unsigned dsdn_ed25519_backends(const struct dsdn_ed25519_backend *found[DSDN_ED2
     if (dsdn_cpu_has(DSDN_CPU_AVX512 | DSDN_CPU_IFMA)) found[n++] = &dsdn_ed25519_avx512;
 #elif defined(__aarch64__)
     if (dsdn_cpu_has(DSDN_CPU_NEON)) found[n++] = &dsdn_ed25519_neon;
+#elif defined(__wasm__)
+    found[n++] = &dsdn_ed25519_simd128;
+#if defined(__wasm_relaxed_simd__)
+    if (dsdn_ed25519_relaxed_is_fused()) found[n++] = &dsdn_ed25519_relaxed;
+#endif
 #endif
     return n;
 }

@@ -82,7 +82,10 @@ struct dsdn_ed25519_backend {
 #define DSDN_ED25519_LIMB_MAX (((uint64_t)1 << 51) + (1 << 17) - 1)
 
 extern const struct dsdn_ed25519_backend dsdn_ed25519_portable, dsdn_ed25519_avx2, dsdn_ed25519_avx512f,
-    dsdn_ed25519_avx512, dsdn_ed25519_neon;
+    dsdn_ed25519_avx512, dsdn_ed25519_neon, dsdn_ed25519_simd128, dsdn_ed25519_relaxed;
+
+/* Whether the relaxed back end can be used. */
+bool dsdn_ed25519_relaxed_is_fused(void);
 
 /* Makes the wide combs of a valid key. */
 void dsdn_ed25519_make_wide(const uint8_t key[32], struct dsdn_ed25519_wide *out);

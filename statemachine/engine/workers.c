@@ -103,7 +103,12 @@ static void *work(void *argument)
 
 static bool give_cache(struct dsdn_workers *w, struct worker *worker)
 {
-    *worker = (struct worker){.all = w, .cache = dsdn_key_cache_new(KEYS)};
+#ifdef __wasm__
+    const uint32_t keys = KEYS / w->jobs; /* all threads share 4 GiB of addresses with the state */
+#else
+    const uint32_t keys = KEYS;
+#endif
+    *worker = (struct worker){.all = w, .cache = dsdn_key_cache_new(keys)};
     if (worker->cache) dsdn_key_cache_share(worker->cache, w->keys);
     return worker->cache != NULL;
 }
@@ -118,10 +123,12 @@ static void start_threads(struct dsdn_workers *w)
     sigfillset(&all);
     if (pthread_attr_init(&without_signals)) return;
     (void)pthread_attr_setsigmask_np(&without_signals, &all);
+#endif
     for (; w->started < w->jobs; w->started++) {
         struct worker *worker = &w->workers[w->started];
         if (!give_cache(w, worker) || pthread_create(&worker->thread, &without_signals, work, worker)) break;
     }
+#ifndef __wasm__
     pthread_attr_destroy(&without_signals);
 #endif
 }
@@ -133,6 +140,9 @@ static void insert(struct dsdn_workers *w, struct dsdn_task *task, bool first)
     task->after = task->before->after;
     task->before->after = task->after->before = task;
     task->state = QUEUED;
+#ifdef __wasm__
+    if (task->serial && w->jobs > 1) run(w->workers, task); /* these read the source, which only the owner can (verifier/threads.c) */
+#endif
     if (!w->no_more_threads && w->queue.after != w->queue.before) start_threads(w);
     if (w->idle) pthread_cond_signal(&w->added);
     pthread_cond_signal(&w->finished); /* an owner that waits can help */

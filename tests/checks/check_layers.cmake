@@ -31,8 +31,9 @@ set(phantom_apps ${phantom_node} apps)
 set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 # The job pool, the resolver, the QUIC thread, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
 # the engine's fork-join; the chunk store, the sandbox, a file's hashes, the syncing of packs and the spool's mirror; the thread of an SDK handle;
-# Phantom's proof of work and its miner; the guest of a virtual machine, and its disk; a ledger's index of outcomes, which the loop reads while a job writes it.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|services/ledger/outcome_file\\.c|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+# Phantom's proof of work and its miner; the guest of a virtual machine, and its disk; a ledger's index of outcomes, which the loop reads while a job writes it;
+# the verifier's replacement of POSIX threads, and its table for CRC-32C.
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/(include/|threads\\.c|portable/crc32c\\.c)|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|services/ledger/outcome_file\\.c|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 # A service includes no other, apart from the host.  These two also embed the sequencer.

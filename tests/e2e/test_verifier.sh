@@ -36,6 +36,28 @@ for liars in 1 2; do
     succeeds dsdn-replay export wrong-$liars -o wrong-$liars.dsdn
 done
 
+# ---- threads
+node "$tests/browser/verifier_arithmetic.js" "$dist/.." || fail "the arithmetic of the vector back ends"
+succeeds dsdn-replay generate --seed 7 --protocol 7.0.0 --events 10000 --events-per-batch 200 -o busy.dsdn
+succeeds archive_cut busy.dsdn busy-forged.dsdn 0 0 40
+echo 'process.on("worker", () => console.error("a thread has started"));' >threads.cjs
+unmeasured() { jq 'del(.seconds, .events_per_second, .peak_rss_bytes, .apply_cpu_seconds)' out; }
+for case in 0:busy.dsdn 3:busy-forged.dsdn; do
+    audit=("${case#*:}" --require authorised --json)
+    ends "${case%:*}" dsdn-replay --verify "${audit[@]}"
+    unmeasured >native.json
+    for jobs in 1 2 16; do
+        ends "${case%:*}" node --require ./threads.cjs "$dist/verify.js" "${audit[@]}" --jobs $jobs
+        diff native.json <(unmeasured) || fail "$jobs threads give another report of $case"
+        threads=$(grep -c 'a thread has started' err)
+        ((jobs == 1 ? threads == 1 : threads >= jobs)) || fail "--jobs $jobs has started $threads threads"
+    done
+done
+ends 3 node --wasm-max-mem-pages=30000 "$dist/verify.js" "${audit[@]}"
+says "so the audit uses one thread" err
+diff native.json <(unmeasured) || fail "the report differs without shared memory"
+refuses 1 "expects a number from 1 to 64" node "$dist/verify.js" busy.dsdn --jobs 65
+
 # ---- capsules
 capsule=(dsdn-replay capsule --require authorised)
 refuses 7 MISCONDUCT "${capsule[@]}" wrong-1.dsdn -o wrong-1.html

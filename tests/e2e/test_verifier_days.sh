@@ -35,8 +35,10 @@ PATH=$work/node_modules/.bin:$PATH
 
 ends 0 dsdn-replay --verify net/days "${named[@]}" --jobs 1
 grep -v '^time:' out >expected
-ends 0 dsdn-verify net/days "${named[@]}"
-diff expected <(grep -v '^time:' out) || fail "the reports differ"
+for jobs in 1 4; do
+    ends 0 dsdn-verify net/days "${named[@]}" --jobs $jobs
+    diff expected <(grep -v '^time:' out) || fail "the reports differ with $jobs threads"
+done
 ends 0 dsdn-verify <(cat log.dsdn) --genesis "$(jq -r .genesis native.json)"
 says "$(jq -r .root native.json)"
 ends 0 dsdn-verify log.dsdn --genesis "0x$(jq -r .genesis native.json)"

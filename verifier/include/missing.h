@@ -4,6 +4,11 @@
 
 #define DSDN_PROSE(text) "" /* log/base.h */
 
+/* Its header makes errno thread-local, but the library was built without threads. */
+#define _Thread_local
+#include <errno.h>
+#undef _Thread_local
+
 #define MFD_CLOEXEC 0
 int memfd_create(const char *name, unsigned flags);
 int fchmod(int fd, unsigned mode);

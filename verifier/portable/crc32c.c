@@ -2,6 +2,8 @@
  * through it. */
 #include "verifier/portable/crc32c.h"
 
+#include <pthread.h>
+
 #define POLYNOMIAL 0x82f63b78u
 
 static uint32_t steps[8][256]; /* for a byte that so many zero bytes follow */
@@ -19,8 +21,9 @@ static void make_steps(void)
 
 uint32_t portable_crc32c(uint32_t crc, const uint8_t *bytes, size_t len)
 {
+    static pthread_once_t made = PTHREAD_ONCE_INIT;
     uint32_t state = ~crc;
-    if (!steps[0][1]) make_steps();
+    pthread_once(&made, make_steps);
     for (; len >= 8; len -= 8, bytes += 8) {
         const uint32_t first = state ^ dsdn_load32(bytes);
         state = steps[3][bytes[4]] ^ steps[2][bytes[5]] ^ steps[1][bytes[6]] ^ steps[0][bytes[7]];

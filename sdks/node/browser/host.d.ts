@@ -44,6 +44,8 @@ export interface Platform {
   get?(url: string, from: number, whole: boolean): HostRequest;
   note?(text: string): void;
   stopped?(): boolean;
+  /** For verifier-threads.wasm. */
+  threads?: {memory: WebAssembly.Memory; startCarrier(top: number): void};
 }
 
 /** Whether a source with these first bytes, as Latin-1, and this size so far need not be read further. */

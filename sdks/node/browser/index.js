@@ -218,14 +218,16 @@ export async function instantiate(module, platform) {
     progress: (done, total, events, ofHeights) =>
       report({phase: 'checking', unit: job.call === 'file' ? 'bytes' : ofHeights ? 'heights' : 'batches', done, total, events}),
     stopped: () => platform.stopped?.(),
-    random: (at, len) => crypto.getRandomValues(memory(at, len)),
+    random: (at, len) => memory(at, len).set(crypto.getRandomValues(new Uint8Array(len))), // it refuses shared memory
     now: () => performance.now(),
     date: () => Date.now(),
     sleep: (ms) => Atomics.wait(neverChanged ??= new Int32Array(new WebAssembly.Memory({initial: 1, maximum: 1, shared: true}).buffer), 0, 0, ms),
+    startCarrier: (top) => platform.threads?.startCarrier(top),
   };
   /** @type {WebAssembly.Imports} */ const imports = {};
   for (const {module: from, name} of WebAssembly.Module.imports(module))
     (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name} is not part of this build`); }; // see verifier/absent.txt
+  if (platform.threads) imports.env.memory = platform.threads.memory;
   const exports = /** @type {any} */ ((await WebAssembly.instantiate(module, {...imports, host})).exports);
   exports._initialize();
 

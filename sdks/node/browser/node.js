@@ -1,5 +1,6 @@
 // Runs an audit in Node.  The module blocks, so it gets a thread, which runs this file too.  That thread uses the disk itself.  The
-// calling thread makes its requests, sends each response through a channel, and wakes it through shared memory.
+// calling thread makes its requests, sends each response through a channel, and wakes it through shared memory.  It also
+// starts the further threads that verifier-threads.wasm asks for (verifier/threads.c).
 import {randomUUID} from 'node:crypto';
 import fs from 'node:fs';
 import http from 'node:http';
@@ -20,6 +21,7 @@ export const {enoughOf, instantiate, optionList, untilEnough} = /** @type {typeo
 
 const NEWS_SENT = 0, STOPPED = 1; // the shared words
 const UNREAD_MAX = 2 ** 22; // bytes of one response in its channel
+const SHARED_PAGES = 2 ** 16 - 1; // the address behind the last one must not be 0
 
 /** Opens a temporary file that has no name, so that nothing is left however the process ends. */
 export function openScratch() {
@@ -44,8 +46,9 @@ const diskFile = (fd) => ({
   close: () => fs.closeSync(fd),
 });
 
-/** @param {MessagePort} caller @param {Int32Array} shared @param {Disk} [disk] @returns {Platform} */
-const threadPlatform = (caller, shared, disk) => ({
+/** @param {MessagePort} caller @param {Int32Array} shared @param {Disk} [disk] @param {WebAssembly.Memory} [memory] @returns {Platform} */
+const threadPlatform = (caller, shared, disk, memory) => ({
+  threads: memory && {memory, startCarrier: (top) => caller.postMessage({carrier: {top}})},
   create: () => diskFile(openScratch()),
   open(name) {
     if (!disk || name.includes('://')) return undefined;
@@ -73,12 +76,37 @@ const threadPlatform = (caller, shared, disk) => ({
 });
 
 if (parentPort && workerData?.dsdnAudit) {
-  const caller = parentPort, {module, job, shared, disk} = workerData.dsdnAudit;
-  const run = await instantiate(module, threadPlatform(caller, shared, disk));
+  const caller = parentPort, {module, job, shared, disk, memory} = workerData.dsdnAudit;
+  const run = await instantiate(module, threadPlatform(caller, shared, disk, memory));
   caller.postMessage({outcome: run(job, (progress) => caller.postMessage({progress}))});
 }
 
+/** A carrier only computes, and asks for further carriers.  It gets this function as text, which starts faster than a module. */
+function carry() {
+  const {parentPort: caller, workerData: {module, memory, top}} = process.getBuiltinModule('node:worker_threads');
+  /** @type {WebAssembly.Imports} */ const imports = {};
+  for (const {module: from, name} of WebAssembly.Module.imports(module))
+    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`only the first thread can call ${name}`); };
+  imports.env.memory = memory;
+  imports.host.startCarrier = (/** @type {number} */ next) => caller?.postMessage({top: next});
+  const exports = /** @type {any} */ (new WebAssembly.Instance(module, imports).exports);
+  exports.__stack_pointer.value = top;
+  exports.carry(top);
+}
+
 /* ---- the caller's thread ---- */
+
+/**
+ * The memory of verifier-threads.wasm, or undefined if the system does not grant it.  Only the pages that are used take room.  It never grows,
+ * because other threads would learn of that too late.
+ */
+export function sharedMemory() {
+  try {
+    return new WebAssembly.Memory({initial: SHARED_PAGES, maximum: SHARED_PAGES, shared: true});
+  } catch {
+    return undefined;
+  }
+}
 
 /**
  * Some servers compress although they were asked not to.  An object store also keeps labels that are no compression, such as
@@ -141,18 +169,32 @@ async function serve({url, from, whole, port}, shared) {
 /**
  * After `signal`, the audit ends by itself, with the status of an interruption.
  * @param {WebAssembly.Module} module @param {Job} job
- * @param {index.Options & {onNote?: (text: string) => void}} options @param {Disk} [disk] @returns {Promise<Outcome>}
+ * @param {index.Options & {onNote?: (text: string) => void}} options @param {Disk} [disk]
+ * @param {WebAssembly.Memory} [memory] for verifier-threads.wasm @returns {Promise<Outcome>}
  */
-export async function runInThread(module, job, {signal, onProgress, onNote}, disk) {
+export async function runInThread(module, job, {signal, onProgress, onNote}, disk, memory) {
   const shared = new Int32Array(new SharedArrayBuffer(8)), stop = () => Atomics.store(shared, STOPPED, 1);
-  const thread = new Worker(new URL(import.meta.url), {execArgv: [], workerData: {dsdnAudit: {module, job, shared, disk}}});
+  const thread = new Worker(new URL(import.meta.url), {execArgv: [], workerData: {dsdnAudit: {module, job, shared, disk, memory}}});
+  const threads = [thread];
   if (signal?.aborted) stop();
   signal?.addEventListener('abort', stop);
   try {
     return await new Promise((resolve, reject) => {
-      thread.on('error', (error) => resolve({code: 'INTERNAL', message: `the verifier stopped: ${error}`}));
-      thread.on('message', ({wanted, progress, note, outcome}) => {
+      const fail = (/** @type {unknown} */ error) => resolve({code: 'INTERNAL', message: `the verifier stopped: ${error}`});
+      /** The audit needs no carrier, but would wait for ever for one that has failed at its work. @param {{top: number}} carrier */
+      function startCarrier({top}) {
+        const unlessNotStarted = (/** @type {any} */ error) => error.code === 'ERR_WORKER_INIT_FAILED' || fail(error);
         try {
+          const carrier = new Worker(`(${carry})()`, {eval: true, execArgv: [], workerData: {module, memory, top}});
+          threads.push(carrier.on('message', startCarrier).on('error', unlessNotStarted));
+        } catch (error) {
+          unlessNotStarted(error);
+        }
+      }
+      thread.on('error', fail);
+      thread.on('message', ({wanted, carrier, progress, note, outcome}) => {
+        try {
+          if (carrier) startCarrier(carrier);
           if (wanted) void serve(wanted, shared);
           if (progress) onProgress?.(progress);
           if (note) onNote?.(note);
@@ -164,6 +206,6 @@ export async function runInThread(module, job, {signal, onProgress, onNote}, dis
     });
   } finally {
     signal?.removeEventListener('abort', stop);
-    await thread.terminate();
+    await Promise.all(threads.map((each) => each.removeAllListeners('message').terminate()));
   }
 }

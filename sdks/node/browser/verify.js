@@ -2,11 +2,14 @@
 // dsdn-verify: `dsdn-replay --verify` wherever Node runs.  The module checks the options' values, and writes the report.
 import fs from 'node:fs';
 import net from 'node:net';
+import {availableParallelism} from 'node:os';
 import path from 'node:path';
 import {addAbortSignal} from 'node:stream';
 import {parseArgs} from 'node:util';
 import {VerifierError} from './index.js';
-import {enoughOf, openScratch, optionList, runInThread, untilEnough} from './node.js';
+import {enoughOf, openScratch, optionList, runInThread, sharedMemory, untilEnough} from './node.js';
+
+const USUAL_JOBS_MAX = 16; // more would wait for the thread that applies the batches
 
 /** @type {Record<string, {doc: string, value?: string, short?: string, multiple?: boolean}>} */
 const OPTIONS = {
@@ -25,6 +28,7 @@ const OPTIONS = {
   mirror: {value: 'URL', multiple: true, doc: 'another copy of a folder of days, as a URL or a path; may be repeated'},
   timeout: {value: 'SECONDS', doc: 'give up when nothing has arrived for this long (default 150)'},
   'max-errors': {value: 'N', doc: 'stop after N errors (default 1)'},
+  jobs: {value: 'N', short: 'j', doc: `number of threads (default: one per processor, up to ${USUAL_JOBS_MAX})`},
   json: {doc: 'print one JSON object on standard output'},
   verbose: {short: 'v', doc: 'also print every rejection reason and the root of each role'},
   quiet: {short: 'q', doc: 'suppress progress and notes, but not errors'},
@@ -102,9 +106,10 @@ function standardError() {
   };
 }
 
-function compileModule() {
-  const file = new URL('verifier.wasm', import.meta.url);
-  if (!fs.existsSync(file)) throw new VerifierError('NOT_FOUND', 'this package has no verifier.wasm; pack it again where DSDN is installed with its verifier');
+/** @param {string} name */
+function compileModule(name) {
+  const file = new URL(name, import.meta.url);
+  if (!fs.existsSync(file)) throw new VerifierError('NOT_FOUND', `this package has no ${name}; pack it again where DSDN is installed with its verifier`);
   return WebAssembly.compile(fs.readFileSync(file));
 }
 
@@ -115,14 +120,16 @@ async function verify(args, signal) {
   if (sources.length !== 1 || !sources[0]) throw usage('expected one SOURCE; see --help');
   const source = sources[0] === '-' ? STANDARD_INPUT : sources[0], genesis = String(values.genesis ?? '');
   refuseOtherSources(source);
-  const options = optionList({...values, 'all-hashes': !process.stdout.isTTY});
+  const options = optionList({jobs: Math.min(availableParallelism(), USUAL_JOBS_MAX), ...values, 'all-hashes': !process.stdout.isTTY});
   /** @type {[string, import('./host.js').Enough][]} */
   const lists = [values.known, values.rules].map((name) => [String(name ?? ''), (_, size) => size > KNOWN_MAX]);
   const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], ...lists,
     [String(values.preconfirmation ?? ''), enoughOf.preconfirmations], [String(values['reading-key'] ?? ''), enoughOf.readingKey]], signal);
   const {note, progress} = standardError();
-  const outcome = await runInThread(await compileModule(), {call: 'log', texts: [source], inputs: [], options},
-    {signal, onNote: note, onProgress: values.quiet ? undefined : progress}, {copies});
+  const memory = sharedMemory(), module = await compileModule(memory ? 'verifier-threads.wasm' : 'verifier.wasm');
+  if (!memory && !values.quiet) note('dsdn-verify: note: cannot reserve 4 GiB of shared memory, so the audit uses one thread\n');
+  const outcome = await runInThread(module, {call: 'log', texts: [source], inputs: [], options},
+    {signal, onNote: note, onProgress: values.quiet ? undefined : progress}, {copies}, memory);
   note('');
   if ('code' in outcome) throw new VerifierError(outcome.code, outcome.message);
   return outcome;
