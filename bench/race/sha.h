@@ -1,8 +1,7 @@
 /* sha.h: SHA-256 by the fastest ways that OpenSSL has.
  *
  * Its current interface, EVP, spends more time on dispatch than on a short message.  So these are the older
- * functions, and a short message is padded in place, which also saves the copying and wiping of SHA256_Final.
- */
+ * functions, and a short message is padded in place, which saves the copying and wiping of SHA256_Final. */
 #ifndef DSDN_BENCH_RACE_SHA_H
 #define DSDN_BENCH_RACE_SHA_H
 

@@ -158,8 +158,7 @@ static void add_events(struct run *r, struct bytes events, uint32_t cnt, struct 
 
 /* ---- bundles ---- */
 
-/* libsodium's signatures do not require a key of the prime-order subgroup, so that is tested once for each.
- */
+/* libsodium also takes keys outside the prime-order subgroup, so each key is tested once. */
 static struct author *author_of(struct verifier *v, const uint8_t *key)
 {
     uint32_t hash = id_hash(key);

@@ -21,7 +21,7 @@ ends 0 bench/headline --small --results results --bin "$bin"
 says "every engine reached the digest ade8e5ddbd3664ad4129ecd727f83c1932bef0cb7aefe93bfdab12ffdeb6f922"
 says "The verdict is canonical"
 says "signature of 5,000 events in"
-says "times unchecked SQLite's. Against SQLite with the same checks it is"
+says "times SQLite's with the same checks"
 holds '(.runs | keys) == ["busy", "month", "race", "verify"] and all(.runs[].figures[]; .value > 0)'
 holds '["C loop", "LMDB", "SQLite", "SQLite, verified", "dsdn-replay --verify", "1,000 authors: dsdn-replay --verify",
     "New authors: SQLite, verified"] - [.runs.race.figures[].row] == []'
