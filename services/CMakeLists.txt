@@ -17,7 +17,7 @@ endforeach()
 target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                                PkgConfig::JANSSON PkgConfig::SODIUM)
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
-dsdn_split(dsdn_service_host INCLUDE "host/(light|p2p|checkpoints|declared_root|fallback|follower|health|height_cache|join(_fetch|_peers)?)"
+dsdn_split(dsdn_service_host INCLUDE "host/(light|p2p|backlog|checkpoints|declared_root|fallback|follower|health|height_cache|join(_fetch|_peers)?)"
            "host/(log_damage|offer|openapi|pages|rejections|schema|seen|submission|tickets|tracker)")
 dsdn_embed(dsdn_service_host_core host/openapi_docs.html openapi_docs_html)
 dsdn_embed(dsdn_service_host_core host/openapi_docs.js openapi_docs_js)

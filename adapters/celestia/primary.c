@@ -202,6 +202,11 @@ struct dsdn_chain *dsdn_celestia_chain(struct dsdn_da *da)
     return da->ops == &ops ? dsdn_reader_chain(((struct primary *)da)->reader) : NULL;
 }
 
+bool dsdn_celestia_has_wanted(const struct dsdn_da *da)
+{
+    return da->ops == &ops && dsdn_reader_has_wanted(((const struct primary *)da)->reader);
+}
+
 /* Allocates a layer with its own copy of the options. */
 static struct primary *primary_new(const struct dsdn_primary_options *options)
 {

@@ -116,6 +116,8 @@ int dsdn_reader_seek(struct dsdn_reader *r, uint64_t height, struct dsdn_error *
     reader_progress(r);
     r->too_old = false;
     r->next = height;
+    r->used = 0;
+    r->has_wanted = false;
     return DSDN_OK;
 }
 
@@ -132,13 +134,13 @@ static int step(struct dsdn_reader *r, struct dsdn_error *error)
     int rc = reader_run_head(r, error);
     if (rc) return rc;
     if (r->descending) {
-        uint64_t last = r->down_height > r->next + r->reach ? r->down_height - r->reach + 1 : r->next + 1;
+        uint64_t last = r->down_height > r->next + reader_reach(r) ? r->down_height - reader_reach(r) + 1 : r->next + 1;
         if (!r->planned) r->planned = r->down_height;
         if (r->planned >= last) r->planned = ranges_plan(r, r->planned, last, last == r->next + 1);
         for (uint64_t h = r->down_height; !rc && h > r->planned; h--)
             rc = slot_run(r, reader_assign(r, h), false, error);
     } else {
-        uint64_t end = r->next + r->reach, known = r->head_seen.height + 1;
+        uint64_t end = r->next + reader_reach(r), known = r->head_seen.height + 1;
         if (r->to && known > r->to + 1) known = r->to + 1;
         if (end > known) end = known;
         if (r->planned < r->next) r->planned = r->next;
@@ -187,6 +189,7 @@ static int deliver(struct dsdn_reader *r, struct dsdn_da_height *height, enum ds
     reader_progress(r);
     r->too_old = false;
     r->next++;
+    r->used++;
     return DSDN_OK;
 }
 
@@ -315,6 +318,11 @@ uint64_t dsdn_reader_progress(const struct dsdn_reader *reader)
 const char *dsdn_reader_chain_id(const struct dsdn_reader *reader)
 {
     return dsdn_chain_id(reader->chain);
+}
+
+bool dsdn_reader_has_wanted(const struct dsdn_reader *reader)
+{
+    return reader->has_wanted;
 }
 
 bool dsdn_reader_too_old(const struct dsdn_reader *reader)

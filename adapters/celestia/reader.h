@@ -90,6 +90,10 @@ uint64_t dsdn_reader_progress(const struct dsdn_reader *reader);
 /* dsdn_reader_chain_id is that of the options, or else of the first verified header; "" before that. */
 const char *dsdn_reader_chain_id(const struct dsdn_reader *reader);
 
+/* dsdn_reader_has_wanted: since the last seek, a node has sent a header for the wanted height, so it has not pruned that.  With own_steps
+ * the reader finds out before it follows the links down from a later trusted header. */
+bool dsdn_reader_has_wanted(const struct dsdn_reader *reader);
+
 /* dsdn_reader_too_old: that height last failed because it is pruned, or because the trusted header has expired. */
 bool dsdn_reader_too_old(const struct dsdn_reader *reader);
 

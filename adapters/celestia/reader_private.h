@@ -84,6 +84,8 @@ struct dsdn_reader {
     uint64_t progress;                   /* see dsdn_reader_progress */
     bool too_old;                        /* see dsdn_reader_too_old */
     uint32_t reach;  /* of `ahead`, as many as their headers leave memory for */
+    uint64_t used;   /* heights that were delivered or linked down since the last seek */
+    bool has_wanted; /* see dsdn_reader_has_wanted */
     uint32_t handed; /* heights delivered without a look at the connections */
     size_t ahead_bytes, held;
     bool proofs, own_steps;
@@ -205,5 +207,14 @@ int head_socket_new(const struct dsdn_endpoint *endpoint, struct head_socket **s
 void head_socket_free(struct head_socket *socket);
 /* Moves it on without waiting; true once after a message. */
 bool head_socket_run(struct head_socket *socket, uint64_t now_ms);
+
+/* How many heights are fetched at a time.  A reader with own_steps serves a process that may turn to its peers at any
+ * moment, so it reaches further only as it is used. */
+static inline uint64_t reader_reach(const struct dsdn_reader *r)
+{
+    enum { FIRST_REACH = 64 };
+    const uint64_t earned = FIRST_REACH + r->used;
+    return r->own_steps && earned < r->reach ? earned : r->reach;
+}
 
 #endif

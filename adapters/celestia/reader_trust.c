@@ -215,7 +215,7 @@ static void go_around(struct dsdn_reader *r)
 /* Verifies the highest header of the window that is here with all below it. */
 static int verify_chunk(struct dsdn_reader *r, struct dsdn_error *error)
 {
-    uint64_t goal = r->next + r->reach - 1, top = r->next, now = clock_ticks();
+    uint64_t goal = r->next + reader_reach(r) - 1, top = r->next, now = clock_ticks();
     bool reached;
     if (goal > r->head_seen.height) goal = r->head_seen.height;
     if (r->to && goal > r->to) goal = r->to;
@@ -225,7 +225,7 @@ static int verify_chunk(struct dsdn_reader *r, struct dsdn_error *error)
     top--;
     if (!r->waiting_ms) r->waiting_ms = now;
     /* half of the window is enough: the other half is under way meanwhile */
-    if (top < goal && top < r->next + r->reach / 2 && now - r->waiting_ms < CHUNK_WAIT_MS) return DSDN_OK;
+    if (top < goal && top < r->next + reader_reach(r) / 2 && now - r->waiting_ms < CHUNK_WAIT_MS) return DSDN_OK;
     if (r->marked != r->next) { /* once, however often the climb has to wait */
         dsdn_chain_mark(r->chain);
         r->marked = r->next;
@@ -248,6 +248,14 @@ static int verify_chunk(struct dsdn_reader *r, struct dsdn_error *error)
 }
 
 /* ---- downwards ---------------------------------------------------------------------------------- */
+
+/* The way down may take hours, so the caller first hears whether the wanted height is there at all. */
+static bool awaits_wanted(struct dsdn_reader *r)
+{
+    const struct slot *s = reader_slot(r, r->next);
+    if (!r->own_steps || r->has_wanted || (r->head_seen.height && r->head_seen.height < r->next)) return false;
+    return !s || !s->header.failed || !s->header.told;
+}
 
 /* Begins at the lowest header above `next` that is remembered, or at the highest verified one. */
 static int start_descent(struct dsdn_reader *r, struct dsdn_error *error)
@@ -286,6 +294,7 @@ static int descend(struct dsdn_reader *r, struct dsdn_error *error)
         }
         reader_progress(r);
         r->down_height--;
+        r->used++;
         memcpy(r->down_hash, link->bytes, 32);
         int rc = dsdn_chain_learn(r->chain, r->down_height, r->down_hash, error);
         slot_clear(r, s);
@@ -299,6 +308,8 @@ int reader_trust(struct dsdn_reader *r, struct dsdn_error *error)
 {
     uint8_t known[32];
     bool reached;
+    const struct slot *first = r->descending ? NULL : reader_slot(r, r->next);
+    r->has_wanted |= first && first->block.memory;
     hear_witnesses(r);
     if (!r->stuck.code) {
         int rc = ask_witnesses(r, error);
@@ -320,5 +331,6 @@ int reader_trust(struct dsdn_reader *r, struct dsdn_error *error)
     link_down(r);
     go_around(r);
     if (r->next <= r->chunk_top || dsdn_chain_hash(r->chain, r->next, known)) return DSDN_OK;
-    return r->next > top ? verify_chunk(r, error) : start_descent(r, error);
+    if (r->next > top) return verify_chunk(r, error);
+    return awaits_wanted(r) ? DSDN_OK : start_descent(r, error);
 }

@@ -289,6 +289,11 @@ void heights_prefer_checkpoint(struct heights *h, bool on)
     h->prefers_checkpoint = on;
 }
 
+void heights_prefer_others(struct heights *h, bool on)
+{
+    h->prefers_others = on;
+}
+
 bool heights_recall_expired(struct heights *h, uint64_t expired_to, uint64_t pin_height)
 {
     if (expired_to > h->reader->top) expired_to = h->reader->top;

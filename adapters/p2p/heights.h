@@ -28,6 +28,8 @@ struct heights_options {
     void (*withholds)(void *self, const struct swarm_peer *peer);
     /* No connected peer delivers the height that is needed, so others should be dialled.  Called often.  May be NULL. */
     void (*look_further)(void *self);
+    /* Whether a peer is about to be connected.  May be NULL. */
+    bool (*expects_peer)(void *self);
     void *self;
     const struct dsdn_lines *lines; /* told of a false copy, and when other sources replace the Celestia node; may be NULL */
 };
@@ -66,6 +68,10 @@ void heights_await_node(struct heights *h);
 
 /* While this is on, peers do not make up for a node that has pruned the next height, so that the owner hears of it. */
 void heights_prefer_checkpoint(struct heights *h, bool on);
+
+/* While this is on, peers and copies are asked before the Celestia node, for as long as they deliver quickly.  It is for an owner
+ * that is far behind. */
+void heights_prefer_others(struct heights *h, bool on);
 
 /* heights_keep_nothing is for an owner that only reads.  Called before the first height, it has none stored, announced or served. */
 void heights_keep_nothing(struct heights *h);

@@ -107,6 +107,15 @@ struct scan {
     struct step step;         /* the newest one among them, while the reader needs an anchor */
 };
 
+/* The other sources' turn before the Celestia node, while the owner prefers them. */
+struct lead {
+    uint64_t heights;   /* that they have delivered in it */
+    uint64_t debt_ms;   /* spent in waiting for them, less what their heights have made up for */
+    uint64_t missed_ms; /* when they last had no height; 0: they have delivered since */
+    uint64_t pause_ms;  /* after the last turn in which they were too slow; 0: none counts any more */
+    uint64_t resume_ms; /* they get no turn before */
+};
+
 /* A Celestia node, and a reader of the other sources while that is needed. */
 struct heights_sources {
     struct heights *heights;
@@ -125,6 +134,9 @@ struct heights_sources {
     uint64_t woken_for, woken_ms; /* the height for which the copies were last asked out of turn, and when */
     bool has_expired;           /* they have the heights that the node has pruned, but no trusted header for them */
     struct dsdn_trouble trouble;
+    struct lead lead;
+    bool node_has_start; /* it has not pruned the height at which the reading began */
+    uint64_t span_from;  /* a height that the node was asked for, to begin a span of the store; 0: none */
 };
 
 struct heights {
@@ -155,7 +167,7 @@ struct heights {
     uint32_t copy_poll_ms;
     unsigned copies_sent_past; /* a bit for each that has sent proofs to `past` */
     bool others_lead;          /* the layer has a Celestia node, but `reader` has delivered since that did */
-    bool awaits_node, prefers_checkpoint;
+    bool awaits_node, prefers_checkpoint, prefers_others;
     bool accepts_expired; /* until the steps are recent again */
 };
 
@@ -187,6 +199,7 @@ struct peer_reader {
     struct dsdn_key_cache *keys; /* of Celestia's validators; may be NULL */
     struct dsdn_origin trusted; /* where it began; in the chain only once a peer has shown that header */
     bool confirmed;             /* a peer has shown a header with a known hash */
+    uint64_t learned;           /* new hashes, since heights_sources.c last counted them */
     uint64_t top;               /* the highest height with a known hash */
     struct step anchor;         /* waits until its hash is known, to become `light` */
     uint64_t anchor_peer, anchor_ms;

@@ -9,8 +9,10 @@
  * choice affects only speed.  No source becomes trusted, and an expired header stops them all.
  *
  * New heights come from the node, which has each of them first.  The others are asked while it fails or lags,
- * and it is still asked beside them, so they cannot delay it.  For a gap the node comes last, since it sends
- * fifty times as much for a height.  A process without a node asks its peers, and a copy while it is behind.
+ * and it is still asked beside them, so they cannot delay it.  But it sends ten to fifty times as much for a
+ * height.  So it comes last for a gap, and while the owner is far behind.  Then the others must keep up a
+ * least speed, or the node has its turn again.  A process without a node asks its peers, and a copy while it
+ * is behind.
  *
  * An audit makes no such choice: its verdict is about the one source that its user has named.  It shares the
  * readers (this layer for a ticket, adapters/days/ for files and URLs), but verifies stored proofs in
@@ -22,9 +24,11 @@
 #include "adapters/celestia/primary.h"
 #include "adapters/outdated.h"
 #include "adapters/p2p/heights_private.h"
+#include "net/backoff.h"
 
 #include <assert.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 enum {
     PEERS_LAG_MS = 2000, /* for which the node may lack a height that a peer announces */
@@ -37,6 +41,20 @@ enum {
     DESCENT_MS = 3000, /* for the node to begin its way down from a trusted header */
     DOUBT_MS = 5000,   /* before a node that lags is blamed for it: it may turn out to be down */
     SLICE_MS = 10,     /* of waiting for one source, while another may have something */
+};
+
+/* Of struct lead. */
+enum {
+    DEBT_MAX_MS = 3000,
+    LINKING_MS = 1000,       /* of that, for peers that are still to come */
+    HEIGHT_WORTH_MS = 10,    /* so the least speed is 100 heights a second, */
+    BYTES_WORTH_1_MS = 1000, /* or 1 MB of blobs */
+    HEADER_WORTH_MS = 2,     /* on the way down from a later trusted header, no height arrives */
+    TURN_MAX_MS = 100, /* of a longer time between two calls, the owner has spent the rest on its own work */
+    LACKING_PAUSE_MS = 1000,
+    SLOW_PAUSE_MS = 30000,
+    SLOW_PAUSE_MAX_MS = 600000,
+    LONG_LEAD = 4096, /* heights */
 };
 
 /* What a source has answered. */
@@ -77,7 +95,7 @@ static void close_reader(struct heights_sources *s)
     s->supplied = s->lacks_ms = 0;
     if (s->end) return;
     s->heights->others_lead = false;
-    copies_close(s->heights, READER_NEW, false);
+    if (!s->heights->prefers_others) copies_close(s->heights, READER_NEW, false); /* else downloads go on */
     if (s->heights->options.lines) dsdn_trouble_off(s->heights->options.lines, &s->trouble, "node");
 }
 
@@ -145,7 +163,7 @@ static bool ask_others(struct heights_sources *s, uint32_t wait_ms, struct dsdn_
 {
     struct peer_reader *r = *reader_of(s);
     if (r->next != s->next) peer_reader_seek(r, s->next);
-    a->rc = peer_reader_next(r, s->heights->swarm ? wait_ms : 0, height, &a->answer, &a->why);
+    a->rc = peer_reader_next(r, wait_ms, height, &a->answer, &a->why);
     if (a->rc) return false;
     note_height(s, height);
     s->supplied++;
@@ -186,6 +204,72 @@ static void ask_copies_again(struct heights_sources *s, const struct attempt *no
     s->woken_for = fetch_needed(r);
     s->woken_ms = heights_now(s->heights);
     copies_wake(r, false);
+}
+
+/* ---- far behind ---- */
+
+/* Just after a start, the node would send many heights before the first peer has told which it has. */
+static bool awaits_peer(const struct heights_sources *s)
+{
+    const struct heights *h = s->heights;
+    if (s->lead.debt_ms >= LINKING_MS) return false;
+    for (const struct swarm_peer *peer = NULL; (peer = heights_next_peer(h, peer));)
+        if (!heights_peer_of(peer)->has_told) return true;
+    return h->options.expects_peer && h->options.expects_peer(h->options.self);
+}
+
+static bool others_may_lead(struct heights_sources *s)
+{
+    const struct heights *h = s->heights;
+    s->node_has_start |= dsdn_celestia_has_wanted(s->node);
+    if (!h->prefers_others || h->awaits_node || heights_now(h) < s->lead.resume_ms) return false;
+    if (s->next == s->span_from) return false;
+    if (copy_bit(h, COPY_GIVEN)) return true;
+    return (!h->prefers_checkpoint || s->node_has_start) && (is_announced(h, s->next) || awaits_peer(s));
+}
+
+/* A new span of the store begins with a step, and the others have few.  But newcomers who start at the same
+ * checkpoint need this very height.  So it is read again from the node, which now finds its hash known. */
+static bool leave_to_node(struct heights_sources *s, const struct dsdn_da_height *height)
+{
+    if (!s->heights->options.store || s->heights->end >= height->height || s->span_from) return false;
+    (void)move_node(s, NULL); /* it is moved again when it is asked */
+    s->next = s->span_from = height->height;
+    close_reader(s);
+    return true;
+}
+
+static void note_lead(struct heights_sources *s, const struct dsdn_da_height *height)
+{
+    struct lead *lead = &s->lead;
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < height->blob_cnt; i++) bytes += height->blobs[i].len;
+    lead->debt_ms -= MIN(lead->debt_ms, HEIGHT_WORTH_MS + (bytes / BYTES_WORTH_1_MS));
+    lead->missed_ms = 0;
+    if (lead->heights == LONG_LEAD) lead->pause_ms = 0;
+    /* The node drops its requests, and can forget old hashes.  After a failure it is moved when it is asked.
+     */
+    if (lead->heights++ % LONG_LEAD == 0) (void)move_node(s, NULL);
+}
+
+/* They had no height, after wait_ms.  False: their turn is over. */
+static bool is_worth_waiting(struct heights_sources *s, uint32_t wait_ms, const struct attempt *others)
+{
+    struct lead *lead = &s->lead;
+    const uint64_t now = heights_now(s->heights);
+    if (lead->missed_ms) lead->debt_ms += MIN(now - lead->missed_ms, (uint64_t)wait_ms + TURN_MAX_MS);
+    lead->missed_ms = now;
+    lead->debt_ms -= MIN(lead->debt_ms, s->heights->reader->learned * HEADER_WORTH_MS);
+    s->heights->reader->learned = 0;
+    if (lead->debt_ms >= DEBT_MAX_MS) {
+        const uint64_t pause_ms = backoff_next(lead->pause_ms, SLOW_PAUSE_MS, SLOW_PAUSE_MAX_MS);
+        *lead = (struct lead){.pause_ms = pause_ms, .resume_ms = now + pause_ms};
+        return false;
+    }
+    if ((are_trying(s) || awaits_peer(s)) && others->rc != DSDN_E_UNVERIFIED) return true;
+    *lead = (struct lead){
+        .debt_ms = lead->debt_ms, .pause_ms = lead->pause_ms, .resume_ms = now + LACKING_PAUSE_MS};
+    return false;
 }
 
 /* ---- why there is no height ---- */
@@ -274,8 +358,27 @@ static int next_new(struct heights_sources *s, uint32_t wait_ms, struct dsdn_da_
     /* Without a trusted header only the node can be asked. */
     if (!h->reader && needs_others(s, &node)) (void)open_reader(s, NULL);
     if (h->reader) ask_copies_again(s, &node);
-    if (h->reader && ask_others(s, slice_ms ? 1 : 0, height, &others)) return pass_on(&others, answer, error);
+    if (h->reader && ask_others(s, slice_ms && h->swarm ? 1 : 0, height, &others))
+        return pass_on(&others, answer, error);
     return explain(s, &node, &others, answer, error);
+}
+
+static int next_far(struct heights_sources *s, uint32_t wait_ms, struct dsdn_da_height *height,
+                    enum dsdn_da_answer *answer, struct dsdn_error *error)
+{
+    struct attempt others = {.why = DSDN_ERROR_INIT};
+    struct heights *h = s->heights;
+    const uint32_t slice_ms =
+        MIN(wait_ms, copy_bit(h, COPY_GIVEN) ? 1 : SLICE_MS); /* a copy's job wakes nobody */
+    if (!h->reader && open_reader(s, NULL)) return next_new(s, wait_ms, height, answer, error);
+    h->reader->copies |= copy_bit(h, COPY_GIVEN);
+    const bool delivered = ask_others(s, slice_ms, height, &others);
+    if (!delivered && !is_worth_waiting(s, slice_ms, &others))
+        return next_new(s, wait_ms, height, answer, error);
+    s->responses++;
+    if (!delivered || leave_to_node(s, height)) return not_yet(s, answer, error);
+    note_lead(s, height);
+    return pass_on(&others, answer, error);
 }
 
 static int next_past(struct heights_sources *s, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
@@ -300,7 +403,10 @@ int heights_sources_next(struct heights_sources *s, uint32_t wait_ms, struct dsd
                          enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
     assert(!s->end || s->next < s->end);
-    return s->end ? next_past(s, height, answer, error) : next_new(s, wait_ms, height, answer, error);
+    if (s->end) return next_past(s, height, answer, error);
+    if (others_may_lead(s)) return next_far(s, wait_ms, height, answer, error);
+    s->lead.heights = s->lead.missed_ms = 0;
+    return next_new(s, wait_ms, height, answer, error);
 }
 
 int heights_sources_open(struct heights_sources *s, struct heights *h,
@@ -335,7 +441,8 @@ int heights_sources_seek(struct heights_sources *s, uint64_t height, const struc
     const int rc = dsdn_da_seek(s->node, height, trusted, error);
     if (rc) return rc;
     s->next = height;
-    s->has_expired = false;
+    s->span_from = 0;
+    s->has_expired = s->node_has_start = false;
     if (trusted) s->newest = (struct dsdn_da_head){0, 0};
     if (trusted) s->options.trusted = *trusted;
     return DSDN_OK;

@@ -57,7 +57,9 @@ uint64_t verify_known_above(const struct peer_reader *r, uint64_t height)
 
 static bool learn(struct peer_reader *r, uint64_t height, const uint8_t hash[32])
 {
-    if (!verify_knows(r, height)) r->advanced_ms = heights_now(r->heights);
+    const bool is_new = !verify_knows(r, height);
+    if (is_new) r->advanced_ms = heights_now(r->heights);
+    r->learned += is_new;
     if (dsdn_chain_learn(r->chain, height, hash, &r->stuck)) return false;
     if (height > r->top) r->top = height;
     peer_reader_progress(r);

@@ -2,10 +2,12 @@
 
 #include "adapters/avail.h"
 #include "adapters/p2p/heights.h"
+#include "log/cpu.h"
 #include "log/private_dir.h"
 #include "log/reading_key.h"
 #include "net/clock.h"
 #include "roles/tables.h"
+#include "services/host/checkpoints.h"
 #include "services/host/companion.h"
 #include "services/host/declared_root.h"
 #include "services/host/light.h"
@@ -14,6 +16,7 @@
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/promises.h"
 #include "services/host/p2p/proof_gaps.h"
+#include "statemachine/behind.h"
 #include "statemachine/follow_module.h"
 #include "statemachine/state_dir.h"
 #include "views/catalogues.h"
@@ -23,9 +26,11 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/random.h>
 
 enum { HEIGHTS_AHEAD = 1024 }; /* that the follower is given at once */
+enum { JOBS_MAX = 16 };        /* the heights that it holds keep no more threads busy */
 enum { HEIGHTS_A_TURN = 64, HEIGHTS_A_SYNC = 1024, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, REFUSED_MS = 3000 };
 
 static int make_dir(char path[PATH_LEN], const char *dir, const char *name, struct dsdn_error *error)
@@ -43,7 +48,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                                          .dir = dir,
                                          .genesis = {f->genesis.bytes, f->genesis.len},
                                          .keep_direct = f->options.keep_direct,
-                                         .jobs = 2,
+                                         .jobs = MIN(MAX(dsdn_cpu_usable(), 2), JOBS_MAX),
                                          .trusted_root = root,
                                          .advance = true,
                                          .attested = true,
@@ -222,6 +227,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
 void follower_close(struct follower *f)
 {
     if (f->options.p2p) f->options.p2p->follower = NULL;
+    if (f->options.kept) checkpoints_close(f->options.kept);
     join_close(&f->join);
     fallback_close(&f->fallback);
     height_cache_close(f->cache);
@@ -377,6 +383,15 @@ static void read_ahead(struct follower *f, struct reading *later)
     }
 }
 
+static void cache_height(struct follower *f, const struct dsdn_da_height *height)
+{
+    const uint64_t needed_from = f->backlog.head ? dsdn_follow_needed_from(f->follow) : 0;
+    if (needed_from)
+        height_cache_defer(f->cache, height, needed_from);
+    else
+        height_cache_put(f->cache, height);
+}
+
 /* A ledger's sequencer has nobody to ask for a checkpoint or a header. */
 static bool asks_for_help(struct follower *f, struct reading *r)
 {
@@ -427,7 +442,8 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         join_reset(&f->join);
         rc = dsdn_follow_height(f->follow, &height, error);
         if (!rc && f->options.any_catalogue && !f->options.compares_roots) rc = declared_root_check(f->follow, error);
-        if (!rc && (waiting || f->reading)) height_cache_put(f->cache, &height);
+        if (!rc) backlog_note(&f->backlog, &height);
+        if (!rc && (waiting || f->reading)) cache_height(f, &height);
         if (!rc && f->options.height) f->options.height(f->options.self, &height);
         if (!rc) rc = tell_events(f, error);
         if (rc) return rc;
@@ -510,8 +526,31 @@ static void prefer_checkpoint(const struct follower *f)
     heights_prefer_checkpoint(f->options.p2p->heights, !log.next_sequence && !f->join.refusal.code);
 }
 
+/* Tells the log, the sources of heights and the checkpoints for newcomers whether the follower is far behind. */
+static int judge_backlog(struct follower *f, bool has_read, struct dsdn_error *error)
+{
+    const struct p2p *keeper = keeper_of(f);
+    const bool was_far = f->backlog.head != 0, is_behind = follower_behind(f);
+    backlog_judge(&f->backlog, &(struct backlog_view){.want = dsdn_follow_want(f->follow),
+                                                      .head = dsdn_da_head(f->da).height,
+                                                      .is_claim = f->da->from_peers,
+                                                      .is_behind = is_behind,
+                                                      .now_ms = clock_ticks(),
+                                                      .time_ms = clock_time()});
+    if (keeper && keeper->heights) heights_prefer_others(keeper->heights, f->backlog.head != 0);
+    if (f->backlog.head) dsdn_follow_fall_behind(f->follow, f->backlog.head, f->options.replaying);
+    /* Nobody asks for a newer head meanwhile, so an old one does not show that the chain stands still. */
+    if (f->backlog.head && has_read) f->router.primary.head_ms = clock_ticks();
+    if (f->options.kept) f->options.kept->follow = f->follow;
+    if (f->backlog.head || (is_behind && !was_far)) return DSDN_OK;
+    int rc = was_far ? dsdn_follow_draw_near(f->follow, error) : DSDN_OK;
+    if (f->options.kept) checkpoints_draw_near(f->options.kept); /* an earlier run may have skipped some */
+    return rc;
+}
+
 static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
+    const uint64_t read_to = f->backlog.newest.height;
     wait_ms = join_wait(&f->join, wait_ms);
     prefer_checkpoint(f);
     /* Otherwise a turn in which no height arrives would pass for the end of a full state directory. */
@@ -519,6 +558,7 @@ static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *err
     if (!rc && !f->join.starting) rc = read_some(f, wait_ms, error);
     if (!rc) rc = rejoin(f, error);
     if (!rc) rc = pass_expiry(f, error);
+    if (!rc) rc = judge_backlog(f, f->backlog.newest.height != read_to, error);
     if (!rc) rc = read_fallback(f, error);
     /* The owner goes on serving the state, and must know what happened to it before the disk was full. */
     if (rc == DSDN_E_NO_SPACE) {

@@ -10,6 +10,7 @@
 #define DSDN_SERVICES_HOST_FOLLOWER_H
 
 #include "adapters/primary.h"
+#include "services/host/backlog.h"
 #include "services/host/fallback.h"
 #include "services/host/height_cache.h"
 #include "services/host/join.h"
@@ -70,6 +71,8 @@ struct follower_options {
     void (*trimmed)(void *self, uint64_t first);
     /* Called after a damaged log was set aside (log_damage.h).  NULL: the log may be the only copy, and damage is an error. */
     void (*replaced)(void *self, const char *notice);
+    /* The on_replay of statemachine/behind.h; may be NULL. */
+    void (*replaying)(void);
     /* Called after each turn of follower_catch_up; true ends it, with the state as it is.  May be NULL. */
     bool (*catching_up)(void *self);
     void *self;
@@ -85,6 +88,7 @@ struct follower {
     struct dsdn_follow *follow;
     struct light *light; /* not NULL: rows are read by proof (light.h), and there is no `da`, `follow` or `fallback` */
     struct dsdn_follow_report report; /* of opening the log */
+    struct backlog backlog;           /* as of the last turn */
     bool unsynced;
     bool lent; /* a job is using the log, so it is not read for peers */
     struct height_cache *cache; /* a private ledger's heights are kept opened */

@@ -4,6 +4,7 @@
 #include "log/text/paths.h"
 #include "net/service.h"
 #include "statemachine/state_spill.h"
+#include "views/report.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -22,6 +23,7 @@ enum {
     PACE_MS = 10000,          /* over which the pace of blocks is measured */
     EARLY_SECONDS = 10,       /* a block that is further ahead of the clock is refused */
     EARLY_MS = 20000,         /* a clock that is a little slow lets each block pass in the end, and refuses the next within this time */
+    PROGRESS_MS = 10000,      /* between two lines about catching up */
     BEHIND_MAX = 16           /* heights that may be missing while it counts as caught up */
 };
 
@@ -118,6 +120,26 @@ void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn
     if (da->token_exposed) dsdn_line(lines, DSDN_WARN, "node", DSDN_DA_TOKEN_EXPOSED, da->name);
 }
 
+enum { PROGRESS_CAP = 100 + REPORT_DURATION_LEN };
+
+static const char *progress(const struct health *h, const struct health_view *v, char out[PROGRESS_CAP])
+{
+    char left[REPORT_DURATION_LEN];
+    const int len = snprintf(out, PROGRESS_CAP, "the log is being read: height %llu of %llu", (unsigned long long)v->read, (unsigned long long)h->head);
+    if (v->seconds_left) snprintf(out + len, (size_t)(PROGRESS_CAP - len), ", about %s left", report_duration(NULL, 1000 * v->seconds_left, left));
+    return out;
+}
+
+static void tell_progress(struct health *h, const struct health_view *v)
+{
+    char text[PROGRESS_CAP];
+    if (!v->seconds_left || !h->progress_ms) h->progress_ms = v->seconds_left ? v->now_ms : 0;
+    if (!h->progress_ms || v->now_ms - h->progress_ms < PROGRESS_MS) return;
+    h->progress_ms = v->now_ms;
+    dsdn_line(v->lines, DSDN_INFO, v->component, "%s", progress(h, v, text));
+    if (h->code && strcmp(h->code, "CATCHING_UP") == 0) dsdn_service_tell("STATUS=%s", text);
+}
+
 void health_begin(struct health *h, const struct health_view *v)
 {
     if (!h->begun_ms && v->da) health_warn_of_clear_text(v->lines, v->da);
@@ -169,6 +191,7 @@ bool health_reads(struct health *h, const struct health_view *v)
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
     bool too_old = dsdn_da_health(v->da).too_old; /* the node answers, but with errors, or is not asked at all */
     const char *advice = too_old ? t->too_old_advice : t->failing_advice;
+    char text[PROGRESS_CAP];
     if (v->reading->on && celestia_says_outdated(v->reading->message))
         health_because(h, "READING", CELESTIA_OUTDATED_ADVICE, "the Celestia node is outdated: %s", v->reading->message);
     else if (silent > SILENT_MS && silent > polls && !too_old)
@@ -185,8 +208,7 @@ bool health_reads(struct health *h, const struct health_view *v)
     else if (!v->caught_up && !h->head && v->read)
         health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu; the newest is not known yet", (unsigned long long)v->read);
     else if (!v->caught_up || !near)
-        health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu of %llu",
-                       (unsigned long long)v->read, (unsigned long long)h->head);
+        health_because(h, "CATCHING_UP", "wait", "%s", progress(h, v, text));
     return !h->code;
 }
 
@@ -211,6 +233,7 @@ void health_end(struct health *h, const struct health_view *v)
             dsdn_line(v->lines, DSDN_INFO, v->component, "ready at height %llu", (unsigned long long)(h->head ? h->head : v->read));
         h->was_ready = h->was_ready || !h->code;
     }
+    tell_progress(h, v);
     if (!is_news(h->code) || h->told || v->now_ms - h->since_ms < PASSING_MS) return;
     h->told = true;
     dsdn_trouble_on(v->lines, &h->trouble, v->component, h->message, h->advice);

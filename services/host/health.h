@@ -26,6 +26,7 @@ struct health {
     char message[512];
     const char *advice;
     bool told, was_ready;
+    uint64_t progress_ms; /* when the progress was last logged, or a time left was first known; 0: none is */
     struct dsdn_trouble trouble;
     struct dsdn_trouble clock; /* differs from that of the blocks */
     uint64_t clock_head;       /* whose time was compared ... */
@@ -48,6 +49,7 @@ struct health_view {
     const struct dsdn_trouble *reading; /* trouble with it */
     uint32_t poll_ms;
     uint64_t read;          /* height up to which the log is read */
+    uint64_t seconds_left;  /* until the head is reached, if it is far behind; 0: not known */
     bool caught_up;         /* it has been at the head once, and is not reading up to it now */
     uint64_t now_ms, time_ms; /* monotonic; of the world */
     struct dsdn_da_head peers_tip; /* heights_tip, if blocks come from peers */

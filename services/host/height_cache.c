@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { RECORD_FIXED = 60, BLOB_FIXED = 40, PATH_LEN = 4096, PENDING_MAX = 64 << 10 };
+enum { RECORD_FIXED = 60, BLOB_FIXED = 40, PATH_LEN = 4096, PENDING_MAX = 64 << 10, DEFERRED_MAX = 16 << 20 };
 #define UNREADABLE UINT32_MAX
 
 struct height_cache {
@@ -29,7 +29,11 @@ struct height_cache {
     } records[HEIGHT_CACHE_SPAN];
     struct dsdn_buffer record, blobs;
     struct dsdn_buffer pending; /* the last bytes before `end`, not written yet */
+    struct dsdn_buffer deferred; /* records without their checksums, from deferred_at on */
+    size_t deferred_at;
 };
+
+static void add_deferred(struct height_cache *c);
 
 struct height_cache *height_cache_open(const char *dir, const uint8_t genesis[32], uint64_t max_bytes)
 {
@@ -82,7 +86,9 @@ static void close_file(struct height_cache *c)
 void height_cache_close(struct height_cache *c)
 {
     if (!c) return;
+    add_deferred(c);
     close_file(c);
+    dsdn_buffer_free(&c->deferred);
     dsdn_buffer_free(&c->record);
     dsdn_buffer_free(&c->blobs);
     dsdn_buffer_free(&c->pending);
@@ -164,9 +170,17 @@ static uint32_t checksum(const struct height_cache *c, const uint8_t *record, si
     return dsdn_crc32c(c->crc_seed, record + 8, len - 8);
 }
 
-static void encode(struct height_cache *c, const struct dsdn_da_height *h, size_t len)
+static size_t length_of(const struct dsdn_da_height *h)
 {
-    uint8_t *record = c->pending.bytes + c->pending.len, *at = record + RECORD_FIXED;
+    size_t len = RECORD_FIXED;
+    for (uint32_t i = 0; i < h->blob_cnt; i++) len += BLOB_FIXED + (h->blobs[i].bytes ? h->blobs[i].len : 0);
+    return len;
+}
+
+/* All but the checksum. */
+static void encode(const struct dsdn_da_height *h, size_t len, uint8_t *record)
+{
+    uint8_t *at = record + RECORD_FIXED;
     dsdn_store32(record, (uint32_t)len);
     dsdn_store64(record + 8, h->height);
     dsdn_store64(record + 16, h->time_ms);
@@ -180,23 +194,75 @@ static void encode(struct height_cache *c, const struct dsdn_da_height *h, size_
         if (blob->bytes) memcpy(at + BLOB_FIXED, blob->bytes, blob->len);
         at += BLOB_FIXED + (blob->bytes ? blob->len : 0);
     }
+}
+
+/* Where the record of a height is to be put, before a call of add_record.  NULL: it is not wanted. */
+static uint8_t *room_for(struct height_cache *c, uint64_t height, size_t len)
+{
+    if (len > UINT32_MAX || (len > RECORD_FIXED && c->bytes + len > c->max_bytes)) return NULL;
+    if (!open_file(c, height, true) || c->records[height % HEIGHT_CACHE_SPAN].len) return NULL;
+    return dsdn_buffer_reserve(&c->pending, c->pending.len + len, NULL) ? NULL : c->pending.bytes + c->pending.len;
+}
+
+static void add_record(struct height_cache *c, uint8_t *record)
+{
+    const uint32_t len = dsdn_load32(record);
+    const size_t at = (size_t)(dsdn_load64(record + 8) % HEIGHT_CACHE_SPAN);
     dsdn_store32(record + 4, checksum(c, record, len));
+    c->pending.len += len;
+    c->records[at].offset = c->end;
+    c->records[at].len = len;
+    c->end += len;
+    c->bytes += len;
+    if (c->pending.len >= PENDING_MAX) height_cache_flush(c);
+}
+
+static void add_deferred(struct height_cache *c)
+{
+    for (size_t at = c->deferred_at; at < c->deferred.len; at += dsdn_load32(c->deferred.bytes + at)) {
+        const uint8_t *record = c->deferred.bytes + at;
+        uint8_t *room = room_for(c, dsdn_load64(record + 8), dsdn_load32(record));
+        if (room) add_record(c, memcpy(room, record, dsdn_load32(record)));
+    }
+    c->deferred_at = 0;
+    dsdn_buffer_free(&c->deferred);
 }
 
 void height_cache_put(struct height_cache *c, const struct dsdn_da_height *height)
 {
-    size_t len = RECORD_FIXED, at = (size_t)(height->height % HEIGHT_CACHE_SPAN);
-    for (uint32_t i = 0; i < height->blob_cnt; i++) len += BLOB_FIXED + (height->blobs[i].bytes ? height->blobs[i].len : 0);
-    if (!c || len > UINT32_MAX || (height->blob_cnt && c->bytes + len > c->max_bytes)) return;
-    if (!open_file(c, height->height, true) || c->records[at].len) return;
-    if (dsdn_buffer_reserve(&c->pending, c->pending.len + len, NULL)) return;
-    encode(c, height, len);
-    c->pending.len += len;
-    c->records[at].offset = c->end;
-    c->records[at].len = (uint32_t)len;
-    c->end += len;
-    c->bytes += len;
-    if (c->pending.len >= PENDING_MAX) height_cache_flush(c);
+    const size_t len = length_of(height);
+    if (!c) return;
+    add_deferred(c);
+    uint8_t *room = room_for(c, height->height, len);
+    if (!room) return;
+    encode(height, len, room);
+    add_record(c, room);
+}
+
+/* The others are moved down only when they are the fewer. */
+static void forget_deferred(struct height_cache *c, uint64_t below)
+{
+    struct dsdn_buffer *d = &c->deferred;
+    while (c->deferred_at < d->len && dsdn_load64(d->bytes + c->deferred_at + 8) < below) c->deferred_at += dsdn_load32(d->bytes + c->deferred_at);
+    if (!c->deferred_at || c->deferred_at < d->len - c->deferred_at) return;
+    d->len -= c->deferred_at;
+    memmove(d->bytes, d->bytes + c->deferred_at, d->len);
+    c->deferred_at = 0;
+}
+
+void height_cache_defer(struct height_cache *c, const struct dsdn_da_height *height, uint64_t needed_from)
+{
+    const size_t len = length_of(height);
+    if (!c) return;
+    forget_deferred(c, needed_from);
+    struct dsdn_buffer *d = &c->deferred;
+    const size_t end = d->len + len;
+    if (end - c->deferred_at > DEFERRED_MAX || (end > d->cap && dsdn_buffer_reserve(d, 2 * end, NULL))) {
+        height_cache_put(c, height);
+        return;
+    }
+    encode(height, len, d->bytes + d->len);
+    d->len = end;
 }
 
 static bool decode(struct height_cache *c, size_t len, struct dsdn_da_height *out)
@@ -229,6 +295,7 @@ static bool decode(struct height_cache *c, size_t len, struct dsdn_da_height *ou
 bool height_cache_get(struct height_cache *c, uint64_t height, struct dsdn_da_height *out)
 {
     size_t at = (size_t)(height % HEIGHT_CACHE_SPAN);
+    if (c) add_deferred(c);
     height_cache_flush(c);
     uint32_t len = c && open_file(c, height, false) ? c->records[at].len : 0;
     if (!len) return false;

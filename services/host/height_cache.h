@@ -30,6 +30,9 @@ void height_cache_make_durable(struct height_cache *c);
 /* height_cache_put collects heights, so that a run of them takes one write.  Every other function writes them first. */
 void height_cache_put(struct height_cache *c, const struct dsdn_da_height *height);
 void height_cache_flush(struct height_cache *c);
+/* height_cache_defer is for a height that may be final before the next restart.  It waits in memory, and is forgotten once needed_from has
+ * passed it.  Those that remain are added by the next _put, _get or _close, or when they take too much memory. */
+void height_cache_defer(struct height_cache *c, const struct dsdn_da_height *height, uint64_t needed_from);
 /* height_cache_get: *out lives until the next call with c, and has no proof. */
 bool height_cache_get(struct height_cache *c, uint64_t height, struct dsdn_da_height *out);
 /* height_cache_prune deletes the files that hold only heights below `keep`. */

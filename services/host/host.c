@@ -31,6 +31,7 @@ static void log_event(const struct host *h, const struct dsdn_follow_event *e)
     const struct dsdn_lines *lines = &h->lines;
     char text[1024];
     if (e->kind == DSDN_FOLLOW_APPLIED) {
+        if (h->follower.backlog.head && lines->most < DSDN_DEBUG) return; /* a listener could not keep up with these */
         dsdn_line(lines, DSDN_DEBUG, "log", "applied %llu: %u event%s%s", (unsigned long long)e->sequence, e->events,
                   e->events == 1 ? "" : "s", e->provisional ? ", provisionally" : "");
     } else if (e->kind == DSDN_FOLLOW_ROLLED_BACK) {
@@ -106,6 +107,16 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
     if (h->service->applied) h->service->applied(h, e, batch);
 }
 
+/* The service manager must not take a long replay for a hang. */
+static void on_replay(void)
+{
+    static thread_local uint64_t shown_ms;
+    const uint64_t every_ms = dsdn_service_watchdog_ms();
+    if (!every_ms || clock_ticks() - shown_ms < every_ms / 4) return;
+    shown_ms = clock_ticks();
+    dsdn_service_tell("WATCHDOG=1");
+}
+
 struct follower_options host_follower_options(struct host *h)
 {
     const struct host_options *o = h->options;
@@ -131,6 +142,7 @@ struct follower_options host_follower_options(struct host *h)
                                         .waits = on_waits,
                                         .trimmed = on_trimmed,
                                         .replaced = on_replaced,
+                                        .replaying = on_replay,
                                         .applied = h->service->applied || h->p2p ? on_applied : NULL,
                                         .changes = h->service->changes,
                                         .kept = &h->checkpoints,

@@ -17,6 +17,7 @@ void host_check_health(struct host *h)
                             .reading = &h->reading,
                             .poll_ms = (uint32_t)h->options->poll_ms,
                             .read = h->log.complete,
+                            .seconds_left = h->follower.backlog.seconds_left,
                             .caught_up = h->has_state,
                             .now_ms = clock_ticks(),
                             .time_ms = clock_time()};
@@ -62,6 +63,8 @@ uint32_t host_sequencer_figures(const struct host *h, struct figure out[2])
 uint32_t host_figures(const struct host *h, struct figure out[HOST_FIGURES])
 {
     uint32_t cnt = host_log_figures(h, out);
+    out[cnt++] = (struct figure){"log", "seconds_left", "estimated time to the newest height while far behind; otherwise 0", false,
+                                 h->follower.backlog.seconds_left};
     out[cnt++] = (struct figure){"host", "phase", "0: catching up, 1: live, 2: stalled", false, h->phase};
     out[cnt++] = (struct figure){"host", "generation", "rollbacks and switches to a checkpoint", false, h->generation};
     return cnt + (h->service->figures ? h->service->figures(h, out + cnt) : 0);

@@ -69,6 +69,7 @@ static void write_list(struct dsdn_text *t, const char *key, const struct checkp
     dsdn_text_key(t, key);
     dsdn_text_open(t, '[');
     for (uint32_t i = k->cnt; i-- > 0;) {
+        if (k->kept[i].skipped) continue;
         dsdn_text_open(t, '{');
         write_members(t, &k->kept[i]);
         dsdn_text_close(t, '}');

@@ -238,10 +238,11 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     struct dsdn_error failed = DSDN_ERROR_INIT;
     bool repeated = known && f->options.short_lived; /* an earlier command has been here */
     bool due = !repeated && checkpoint_due(f, a->sequence + 1);
-    if (due && dsdn_follow_checkpoint(f, &failed)) {
+    bool skips = due && dsdn_follow_may_skip(f);
+    if (due && (skips ? dsdn_follow_skip(f, &failed) : dsdn_follow_checkpoint(f, &failed))) {
         dsdn_error_in(&failed, a->sequence); /* it costs time later, not the log: told, and gone on without */
         tell(f, DSDN_FOLLOW_ALARM, a->sequence)->error = failed;
-    } else if (due && ((rc = dsdn_follow_retention_note(f, error)) || (rc = dsdn_follow_scratch_trim(f, error)))) {
+    } else if (due && !skips && ((rc = dsdn_follow_retention_note(f, error)) || (rc = dsdn_follow_scratch_trim(f, error)))) {
         return rc;
     }
     bool sync = f->unsynced_batches >= FOLLOW_SYNC_BATCHES || f->unsynced_bytes >= FOLLOW_SYNC_BYTES;
@@ -279,6 +280,7 @@ static int roll_back(struct dsdn_follow *f, const struct dsdn_action *a, struct 
     f->scratch = NULL;
     f->applied_end = f->applied_first + (size_t)(a->sequence - f->root.next);
     f->rollbacks++;
+    f->behind.has_rolled_back = true;
     dsdn_follow_queue_moved(f);
     dsdn_follow_eras_cut(f, a->sequence);
     dsdn_follow_checkpoints_cut(f, a->sequence);

@@ -55,6 +55,23 @@ struct follow_checkpoint {
     bool cut_point;       /* a segment starts here, and the file is kept until the log starts later */
 };
 
+/* A declared root whose checkpoint was skipped. */
+struct follow_root {
+    uint64_t next; /* batches applied */
+    uint8_t root[32];
+};
+
+/* statemachine/behind.h */
+struct follow_behind {
+    uint64_t head; /* of the primary; 0: the follower is not far behind */
+    void (*on_replay)(void);
+    uint64_t measured_next, measured_height; /* where the measurement of interval_heights began */
+    uint64_t interval_heights;
+    bool has_rolled_back; /* since the last checkpoint; another rollback is likely, and must not replay as much */
+    struct follow_root *skipped; /* ascending by next, and none above the applied state */
+    size_t skipped_cnt, skipped_cap;
+};
+
 /* The batch for which the direct bundles of some heights are read again (follow_queue.c). */
 struct follow_wait {
     bool on;          /* reading; after that `sifted` still says what the queue is good for */
@@ -130,6 +147,7 @@ struct dsdn_follow {
     struct follow_checkpoint *checkpoints; /* ascending by next */
     size_t checkpoint_cnt, checkpoint_cap;
     uint64_t checkpoint_bytes, grown_bytes; /* size of the newest one; of the batches applied since */
+    struct follow_behind behind;
     struct follow_seen *seen; /* [seen_first, seen_end), ascending by sequence */
     size_t seen_first, seen_end, seen_cap;
     uint32_t unsynced_batches;
@@ -174,6 +192,16 @@ int dsdn_follow_resume_at(struct dsdn_follow *f, struct saved_point *p, struct d
 
 /* follow_reopen.c: writes a checkpoint of the settled state, if it spares the next opening enough bytes of batches. */
 void dsdn_follow_save_settled(struct dsdn_follow *f, uint64_t spared);
+
+/* ---- follow_behind.c ---- */
+
+/* A checkpoint of the applied state is due.  May it be skipped?  If so, _skip is called in place of writing it. */
+bool dsdn_follow_may_skip(struct dsdn_follow *f);
+int dsdn_follow_skip(struct dsdn_follow *f, struct dsdn_error *error);
+/* The newest skipped root that is settled, or NULL. */
+const struct follow_root *dsdn_follow_settled_skipped(const struct dsdn_follow *f);
+/* Would a checkpoint that was skipped lately be rebuilt from this one? */
+bool dsdn_follow_precedes_skipped(const struct dsdn_follow *f, size_t at);
 
 /* ---- follow_open.c ---- */
 

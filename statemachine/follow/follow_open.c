@@ -123,6 +123,7 @@ void dsdn_follow_checkpoints_cut(struct dsdn_follow *f, uint64_t next)
 {
     while (f->checkpoint_cnt && f->checkpoints[f->checkpoint_cnt - 1].next > next)
         dsdn_follow_checkpoint_forget(f, f->checkpoint_cnt - 1);
+    while (f->behind.skipped_cnt && f->behind.skipped[f->behind.skipped_cnt - 1].next > next) f->behind.skipped_cnt--;
 }
 
 void dsdn_follow_checkpoints_prune(struct dsdn_follow *f)
@@ -130,7 +131,7 @@ void dsdn_follow_checkpoints_prune(struct dsdn_follow *f)
     size_t settled = 0, kept = f->first && f->checkpoint_cnt && f->checkpoints[0].next == f->first;
     while (settled < f->checkpoint_cnt && f->checkpoints[settled].next <= f->root.next) settled++;
     while (settled > FOLLOW_CHECKPOINTS + kept) {
-        if (f->checkpoints[kept].cut_point) {
+        if (f->checkpoints[kept].cut_point || dsdn_follow_precedes_skipped(f, kept)) {
             kept++;
         } else {
             dsdn_follow_checkpoint_forget(f, kept);
@@ -152,6 +153,7 @@ static void checkpoint_vouch(struct dsdn_follow *f, const struct dsdn_checkpoint
 
 int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
 {
+    f->behind.has_rolled_back = false;
     return dsdn_follow_checkpoint_of(f, f->engine, error);
 }
 
@@ -203,14 +205,18 @@ int dsdn_follow_checkpoint_of(struct dsdn_follow *f, struct dsdn_engine *engine,
 bool dsdn_follow_attestable(const struct dsdn_follow *f, uint64_t *sequence, uint8_t root[32])
 {
     uint64_t every = (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every);
-    for (size_t i = f->checkpoint_cnt; i-- > 0;) {
+    const struct follow_root *skipped = dsdn_follow_settled_skipped(f);
+    for (size_t i = f->checkpoint_cnt; i-- > 0 && (!skipped || f->checkpoints[i].next > skipped->next);) {
         const struct follow_checkpoint *c = &f->checkpoints[i];
         if (c->next > f->root.next || c->next < 2 || (c->next - 1) % every || dsdn_zero32(c->root)) continue;
         *sequence = c->next - 1;
         memcpy(root, c->root, 32);
         return true;
     }
-    return false;
+    if (!skipped || (skipped->next - 1) % every) return false;
+    *sequence = skipped->next - 1;
+    memcpy(root, skipped->root, 32);
+    return true;
 }
 
 static int by_next(const void *a, const void *b)
@@ -321,6 +327,15 @@ static int from_genesis(struct dsdn_follow *f, struct dsdn_engine **engine, stru
     return rc;
 }
 
+static int tell_replayed(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p, const struct dsdn_record *record,
+                         struct dsdn_error *error)
+{
+    const struct dsdn_follow *f = self;
+    (void)e, (void)p, (void)record, (void)error;
+    f->behind.on_replay();
+    return DSDN_OK;
+}
+
 static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next, bool opening,
                      struct dsdn_error *error)
 {
@@ -328,6 +343,8 @@ static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next
     struct dsdn_replay_options options = {.jobs = f->options.jobs,
                                           .skip = recheck ? DSDN_CHECK_EVENT_IDS : DSDN_CHECK_ALL,
                                           .trust_checked = !recheck,
+                                          .applied = f->behind.on_replay ? tell_replayed : NULL,
+                                          .self = f,
                                           .has_end = true, .end = next};
     struct dsdn_replay_result result;
     if (dsdn_head(dsdn_engine_state(e))->sequence == next) return DSDN_OK;
@@ -618,6 +635,7 @@ void dsdn_follow_release(struct dsdn_follow *f)
     free(f->eras);
     free(f->applied);
     free(f->checkpoints);
+    free(f->behind.skipped);
     free(f->seen);
     free(f->headers);
     dsdn_direct_selection_free(&f->selection);

@@ -209,6 +209,20 @@ static void open_with(struct dsdn_reader_options o)
 
 #define OPEN(...) open_with((struct dsdn_reader_options){__VA_ARGS__})
 
+static void a_reader_beside_peers_asks_for_the_wanted_height_before_it_descends(void **state)
+{
+    (void)state;
+    for (int is_pruned = 0; is_pruned < 2; is_pruned++) {
+        OPEN(.from = 2, .pin_height = 40, .own_steps = true);
+        rules[0] = (struct rule){.request = HEADER "[2]"};
+        assert_int_equal(read_next(), DSDN_DA_FUTURE);
+        assert_false(dsdn_reader_has_wanted(reader) || reader->descending || count(HEADER "[39]"));
+        rules[0] = (struct rule){is_pruned ? HEADER "[2]" : NULL, FAILS("requested header (2) is below Tail (9)"), 0};
+        assert_int_equal(read_next(), is_pruned ? DSDN_DA_PRUNED : DSDN_DA_ABSENT);
+        assert_int_equal(dsdn_reader_has_wanted(reader), !is_pruned);
+    }
+}
+
 static void a_pause_for_the_rate_limit_is_bounded_and_no_timeout(void **state)
 {
     static const long statuses[] = {429, 503};
@@ -861,6 +875,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(options_have_their_limits, close_all),
+        cmocka_unit_test_teardown(a_reader_beside_peers_asks_for_the_wanted_height_before_it_descends, close_all),
         cmocka_unit_test_teardown(a_pin_has_a_positive_height_of_63_bits, close_all),
         cmocka_unit_test_teardown(a_stall_names_its_request_after_15_seconds, close_all),
         cmocka_unit_test_teardown(the_gravest_failure_of_all_nodes_is_reported, close_all),

@@ -52,6 +52,12 @@ static void look_further(void *self)
     if (p->discovery) discovery_look_further(p->discovery);
 }
 
+static bool expects_peer(void *self)
+{
+    const struct p2p *p = self;
+    return p->discovery && discovery_expects_links(p->discovery);
+}
+
 static uint32_t history_days(const struct p2p_options *o)
 {
     if (!o->dir) return P2P_HISTORY_NONE;
@@ -80,7 +86,7 @@ static int open_heights(struct p2p *p, struct dsdn_error *error)
     if (!p->recent_proofs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
     const struct heights_options options = {
         .store = p->proofs, .spare = p->recent_proofs, .is_log_complete = is_log_complete, .withholds = withholds,
-        .look_further = look_further, .self = p, .lines = p->lines};
+        .look_further = look_further, .expects_peer = expects_peer, .self = p, .lines = p->lines};
     return heights_new(p->swarm, &options, &p->heights, error);
 }
 

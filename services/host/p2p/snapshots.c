@@ -13,7 +13,7 @@ void snapshots_list(const struct checkpoints *k, struct checkpoint_list *out)
     out->cnt = 0;
     for (uint32_t i = k->cnt; i-- > 0;) {
         const struct offered_checkpoint *c = &k->kept[i].offered;
-        if (!k->kept[i].complete) continue;
+        if (!k->kept[i].complete || k->kept[i].skipped) continue;
         out->items[out->cnt] =
             (struct listed_checkpoint){.sequence = c->declared.sequence, .bytes = c->bytes, .height = c->height, .time_ms = c->time_ms};
         memcpy(out->items[out->cnt++].root, c->declared.root, 32);

@@ -1,4 +1,5 @@
-/* A process with a Celestia node of its own takes heights from peers while that node fails, and only then. */
+/* A process with a Celestia node of its own takes heights from peers while that node fails or it is far
+ * behind, and only then. */
 #include "tests/support/heights_net.h"
 
 enum { START = 1200, FIRST_NEW = PAST + 1, ANNOUNCED_MS = 30000 };
@@ -8,13 +9,16 @@ enum state { WORKS, DOWN, FROZEN, PRUNED, STATES };
 static struct chain_peer *host;
 static enum state node_state;
 static struct dsdn_da_ops node_ops;
+static uint64_t from_node; /* heights */
 
 static int node_next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *height,
                      enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
     *answer = DSDN_DA_UNAVAILABLE;
     if (node_state == DOWN) return dsdn_fail(error, DSDN_E_AGAIN, "no connection");
-    return chain_node_next(da, wait_ms, height, answer, error);
+    const int rc = chain_node_next(da, wait_ms, height, answer, error);
+    from_node += !rc;
+    return rc;
 }
 
 static struct dsdn_da_health node_health(const struct dsdn_da *da)
@@ -238,6 +242,124 @@ static void a_new_follower_hears_of_pruning_before_peers_are_asked(void **unused
     read_to(host, PAST, 4000);
 }
 
+/* ---- far behind ---- */
+
+/* Its node has all heights again, once the peers have told which they have. */
+static void fall_behind(void)
+{
+    run(500);
+    host->node->last = 0;
+    from_node = 0;
+    heights_prefer_others(host->heights, true);
+}
+
+static void far_behind_peers_come_first_and_the_node_goes_on(void **unused)
+{
+    (void)unused;
+    start_host(WORKS, START + 20);
+    dial(host, maker_of(shared, 1, PAST - 10));
+    fall_behind();
+    read_to(host, PAST, 500);
+    assert_in_range(from_node, 10, 18);
+    run(60000);
+    assert_false(is_failing() || is_behind(host) || status_of(host).from_peers);
+
+    struct chain_peer *reader = reader_of(shared, START, START);
+    dial(reader, host);
+    read_to(reader, PAST + 5, 4000);
+}
+
+static void far_behind_a_peer_that_withholds_costs_three_seconds(void **unused)
+{
+    (void)unused;
+    start_host(WORKS, START + 20);
+    struct chain_peer *silent = add_peer(NULL);
+    dial(host, silent);
+    run(500);
+    claim(silent, host, 1, 1000000);
+    fall_behind();
+    for (int i = 0; i < 29; i++) {
+        run(100);
+        assert_false(is_failing() || from_node);
+    }
+    read_to(host, PAST, 200);
+    for (int i = 0; i < 250; i++) { /* and it is not asked first again for a while */
+        run(100);
+        assert_int_equal(dsdn_da_wanted(host->da), proof_chain_head(shared) + 1);
+    }
+}
+
+/* It announces everything, but has only what its own node lets through: 16 heights a second. */
+static void far_behind_a_slow_peer_loses_its_turn(void **unused)
+{
+    (void)unused;
+    start_host(WORKS, START + 4);
+    struct chain_peer *slow = maker_of(shared, 1, START + 16);
+    dial(host, slow);
+    run(500);
+    claim(slow, host, 1, 1000000);
+    fall_behind();
+    for (int i = 0; i < 9 && !from_node; i++) {
+        slow->heights->announced_ms = net->now_ms; /* so that it does not take back its claim */
+        slow->node->last += 8;
+        chain_peer_turn(slow);
+        slow->heights->owes = false;
+        run(500);
+        assert_true(i >= 5 || !from_node);
+    }
+    assert_true(status_of(host).received > 20 && dsdn_da_wanted(host->da) > PAST);
+}
+
+static void far_behind_headers_count_as_progress(void **unused)
+{
+    const struct dsdn_origin trusted = proof_chain_origin(shared, PAST);
+    (void)unused;
+    start_host(WORKS, START - 1);
+    dial(host, maker_of(shared, 1, 0));
+    fall_behind();
+    net->latency_ms = 400; /* the way down takes several round trips, over three seconds in all */
+    assert_int_equal(dsdn_da_seek(host->da, 1, &trusted, NULL), 0);
+    assert_true(read_to(host, 1, 20000) > 3000);
+    assert_int_equal(from_node, 0);
+}
+
+static void far_behind_a_forger_changes_no_height(void **unused)
+{
+    (void)unused;
+    start_host(WORKS, START + 20);
+    struct chain_peer *liar = forger();
+    dial(host, liar);
+    fall_behind();
+    read_to(host, PAST, 3500);
+    assert_true(has_banned(host, liar));
+    assert_true(from_node >= PAST - (START + 50));
+}
+
+static void far_behind_the_node_still_confirms_an_expired_header(void **unused)
+{
+    (void)unused;
+    start_host(WORKS, START + 20);
+    dial(host, maker_of(shared, 1, 0));
+    heights_await_node(host->heights);
+    fall_behind();
+    read_to(host, PAST, 500);
+    assert_int_equal(from_node, 1);
+}
+
+static void far_behind_the_node_gives_the_first_height_of_a_new_span(void **unused)
+{
+    enum { SECOND = START + 60 }; /* the peer has no step for it */
+    (void)unused;
+    start_host(WORKS, START - 1);
+    dial(host, maker_of(shared, 1, 0));
+    fall_behind();
+    const struct dsdn_origin trusted = proof_chain_origin(shared, PAST);
+    assert_int_equal(dsdn_da_seek(host->da, SECOND, &trusted, NULL), 0);
+    read_to(host, PAST, 500);
+    assert_int_equal(from_node, 1);
+    assert_int_equal(status_of(host).spans[0].first, SECOND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -251,6 +373,13 @@ int main(void)
         TEST(a_new_follower_hears_of_pruning_before_peers_are_asked),
         TEST(peers_do_not_replace_an_expired_header),
         TEST(headers_that_rest_on_an_expired_one_wait_for_the_node),
+        TEST(far_behind_peers_come_first_and_the_node_goes_on),
+        TEST(far_behind_a_peer_that_withholds_costs_three_seconds),
+        TEST(far_behind_a_slow_peer_loses_its_turn),
+        TEST(far_behind_headers_count_as_progress),
+        TEST(far_behind_a_forger_changes_no_height),
+        TEST(far_behind_the_node_still_confirms_an_expired_header),
+        TEST(far_behind_the_node_gives_the_first_height_of_a_new_span),
     };
     return cmocka_run_group_tests(tests, NULL, free_shared);
 }

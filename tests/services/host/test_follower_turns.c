@@ -275,6 +275,25 @@ static void heights_before_the_settled_batch_are_released(void **unused)
     assert_int_equal(primary.released, START + 300);
 }
 
+/* The last batch is long before the head, so a restart wants heights that were read far behind. */
+static void far_behind_only_the_heights_that_a_restart_wants_are_cached(void **unused)
+{
+    struct dsdn_da_height height;
+    (void)unused;
+    int tip = GENESIS;
+    while (primary.head < 240) tip = publish_after(tip);
+    primary.head = 900;
+    assert_true(!turn() && follower.backlog.head == 900);
+    assert_true(!turn_after(31000) && !follower_away(&follower) && follower.backlog.seconds_left);
+    need(follower_catch_up(&follower, 1000, &error));
+    assert_false(follower.backlog.head || height_cache_get(follower.cache, 200, &height));
+    primary.delivered = 0;
+    need(reopen());
+    assert_in_range(dsdn_follow_want(follower.follow), 230, 241);
+    need(follower_catch_up(&follower, 1000, &error));
+    assert_true(!primary.delivered && dsdn_head(follower_state(&follower))->sequence == 140);
+}
+
 static void a_halt_ends_the_turn_with_its_error(void **unused)
 {
     (void)unused;
@@ -599,6 +618,7 @@ int main(void)
         TEST(while_it_is_behind_it_syncs_every_1024_heights),
         TEST(a_failed_sync_or_trim_is_reported_and_repeated),
         TEST(heights_before_the_settled_batch_are_released),
+        TEST(far_behind_only_the_heights_that_a_restart_wants_are_cached),
         TEST(a_halt_ends_the_turn_with_its_error),
         TEST(failures_of_the_node_pass_and_local_ones_do_not),
         TEST(trouble_lasts_until_a_height_or_the_word_that_there_is_none),

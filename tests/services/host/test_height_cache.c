@@ -213,10 +213,32 @@ static void the_lengths_of_a_record_must_agree(void **unused)
     }
 }
 
+static void deferred_heights_are_written_only_if_they_are_still_needed(void **unused)
+{
+    (void)unused;
+    struct height_cache *c = height_cache_open(dir, genesis, HEIGHT_CACHE_BYTES);
+    for (uint64_t height = 5; height <= 2000; height++) {
+        struct dsdn_da_height h = sample(height);
+        height_cache_defer(c, &h, height < 1500 ? height - 3 : 1500);
+    }
+    height_cache_flush(c);
+    assert_int_equal(count(genesis, 1, 2100), 0);
+    struct dsdn_da_height last = sample(2001);
+    height_cache_put(c, &last);
+    height_cache_flush(c);
+    assert_int_equal(count(genesis, 1, 1499), 0);
+    assert_int_equal(count(genesis, 1500, 2100), 502);
+    last = sample(2002);
+    height_cache_defer(c, &last, 1500);
+    height_cache_close(c);
+    assert_int_equal(height_cache_top(dir, genesis), 2002);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_fork_window_survives_a_restart, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(deferred_heights_are_written_only_if_they_are_still_needed, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(damage_costs_only_a_download, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(blobs_stay_within_the_limit, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(a_second_command_starts_from_the_first, make_dir, remove_dir),

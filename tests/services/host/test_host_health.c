@@ -102,6 +102,21 @@ static void blocks_after(uint64_t cnt, uint64_t ms)
 
 /* ---- reading ---- */
 
+static void the_time_left_is_in_the_reason_and_logged_every_ten_seconds(void **unused)
+{
+    static const char text[] = "the log is being read: height 100 of 1000, about 5 minutes left";
+    (void)unused;
+    view.read = 100;
+    view.seconds_left = 300;
+    for (int i = 0; i < 30; i++) assert_string_equal(response_after(1000), "CATCHING_UP");
+    assert_string_equal(health.message, text);
+    assert_int_equal(count_in(said, text), 2);
+    view.seconds_left = 0;
+    for (int i = 0; i < 30; i++) (void)response_after(1000);
+    assert_string_equal(health.message, "the log is being read: height 100 of 1000");
+    assert_int_equal(count_in(said, "is being read"), 2);
+}
+
 static void a_node_is_silent_after_ten_seconds_and_five_polls(void **unused)
 {
     (void)unused;
@@ -484,6 +499,7 @@ int main(void)
         TEST(a_node_is_silent_after_ten_seconds_and_five_polls),
         TEST(failing_reads_count_after_ten_seconds),
         TEST(the_distance_to_the_head_decides),
+        TEST(the_time_left_is_in_the_reason_and_logged_every_ten_seconds),
         TEST(a_chain_stands_still_after_ten_usual_intervals),
         TEST(the_usual_interval_moves_by_an_eighth),
         TEST(only_peers_can_withdraw_a_head),

@@ -1,12 +1,15 @@
 /* link: --wrap=dsdn_checkpoint_info --wrap=dsdn_checkpoint_restore --wrap=dsdn_event_decode
    --wrap=dsdn_declare_expected --wrap=dsdn_declarations_add --wrap=dsdn_signers_of
-   --wrap=dsdn_signers_check --wrap=fsync --wrap=clock_ticks --wrap=clock_time */
+   --wrap=dsdn_signers_check --wrap=fsync --wrap=clock_ticks --wrap=clock_time
+   --wrap=dsdn_follow_is_far_behind --wrap=dsdn_follow_skipped_root --wrap=dsdn_follow_write_skipped
+   --wrap=dsdn_follow_engine */
 /* Which declared checkpoints a daemon keeps for newcomers.  Here a checkpoint file holds only its
  * dsdn_checkpoint_info. */
 #include "tests/support/chain_util.h"
 
 #include "services/host/checkpoints.h"
 #include "sinks/join/declare.h"
+#include "statemachine/behind.h"
 #include "statemachine/checkpoint.h"
 #include "tests/support/host_says.h"
 
@@ -18,6 +21,9 @@ static struct script {
     bool enough, unexpected;
     bool is_newcomer;         /* whose state is judging: the one after batch `restored` */
     uint64_t restored, reach; /* a newcomer accepts checkpoints up to `reach` batches ahead */
+    bool is_far_behind;
+    uint64_t bytes;           /* of a skipped checkpoint; 0: it cannot be written */
+    uint32_t written;         /* of those */
 } mock;
 
 INSTEAD(int, dsdn_checkpoint_info,
@@ -121,6 +127,32 @@ static void write_checkpoint(const char *folder, unsigned sequence, uint64_t byt
     spew(sub(&dir, name).text, (const uint8_t *)&info, sizeof info);
 }
 
+INSTEAD(bool, dsdn_follow_is_far_behind, (const struct dsdn_follow *f))
+{
+    return (void)f, mock.is_far_behind;
+}
+
+INSTEAD(bool, dsdn_follow_skipped_root, (const struct dsdn_follow *f, uint64_t sequence, uint8_t root[32]))
+{
+    (void)f, (void)sequence;
+    memcpy(root, (uint8_t[32]){1}, 32);
+    return true;
+}
+
+INSTEAD(int, dsdn_follow_write_skipped, (struct dsdn_follow * f, uint64_t sequence, ERROR))
+{
+    (void)f;
+    if (!mock.bytes) return dsdn_fail(why, DSDN_E_NO_SPACE, "the disk is full");
+    write_checkpoint("log", (unsigned)sequence, mock.bytes);
+    mock.written++;
+    return DSDN_OK;
+}
+
+INSTEAD(struct dsdn_engine *, dsdn_follow_engine, (struct dsdn_follow * f))
+{
+    return (void)f, chain.log.engine;
+}
+
 static void declare(unsigned sequence, uint8_t root, uint8_t kind, uint32_t bundle_len)
 {
     static const uint8_t bytes[4097];
@@ -189,6 +221,66 @@ static void the_newest_the_complete_and_the_steps_are_kept(void **unused)
     }
 }
 
+static void fall_behind(bool modest)
+{
+    k.follow = (struct dsdn_follow *)&mock;
+    k.modest = modest;
+    mock.is_far_behind = true;
+}
+
+static void draw_near(void)
+{
+    mock.is_far_behind = false;
+    checkpoints_draw_near(&k);
+}
+
+static void of_skipped_checkpoints_the_steps_and_the_newest_are_written(void **unused)
+{
+    static const struct {
+        const char *declared;
+        bool modest;
+        uint64_t reach, bytes;
+        const char *kept;
+        uint32_t written;
+    } cases[] = {{"cccccccc", false, 9, 1, "8c ", 1},
+                 {"cccccc--", false, 9, 1, "6c 7 8 ", 3},
+                 {"cccccccc", false, 2, 1, "2s 4s 6c 7c 8c ", 5},
+                 {"c-ccc", false, 2, 1, "1s 3c 4c 5c ", 4},
+                 {"cccccccc", true, 1, (32 << 20) + 1, "1s ", 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, end(unused), begin(unused)) {
+        mock.reach = cases[i].reach;
+        mock.bytes = cases[i].bytes;
+        for (unsigned n = 1; cases[i].declared[n - 1]; n++) {
+            const uint64_t skipped_bytes = k.skipped_bytes;
+            reopen();
+            k.skipped_bytes = skipped_bytes;
+            fall_behind(cases[i].modest);
+            mock.enough = cases[i].declared[n - 1] == 'c';
+            declare(n, 1, DSDN_BUNDLE_AUTHORITY, 4096);
+            assert_null(checkpoints_find(&k, n));
+        }
+        draw_near();
+        assert_string_equal(kept(), cases[i].kept);
+        assert_int_equal(mock.written, cases[i].written);
+        for (uint32_t at = 0; at < k.cnt; at++) assert_true(!k.kept[at].skipped && k.kept[at].offered.height == 7);
+    }
+}
+
+static void a_skipped_root_is_compared_and_never_offered_without_its_file(void **unused)
+{
+    struct dsdn_declared newest;
+    (void)unused;
+    fall_behind(false);
+    declare(1, 2, DSDN_BUNDLE_AUTHORITY, 4096);
+    assert_has(said, "for batch 1 is not kept: its root");
+    declare(1, 1, DSDN_BUNDLE_AUTHORITY, 4096);
+    assert_false(checkpoints_newest(&k, &newest) || count_in(said, "serving"));
+    draw_near();
+    assert_has(said, "after batch 1 is not kept for newcomers: the disk is full");
+    declare(2, 1, DSDN_BUNDLE_AUTHORITY, 4096);
+    assert_string_equal(kept(), "");
+}
+
 static void a_declaration_must_be_expected_small_and_right(void **unused)
 {
     (void)unused;
@@ -248,6 +340,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(the_newest_the_complete_and_the_steps_are_kept),
+        TEST(of_skipped_checkpoints_the_steps_and_the_newest_are_written),
+        TEST(a_skipped_root_is_compared_and_never_offered_without_its_file),
         TEST(a_declaration_must_be_expected_small_and_right),
         TEST(a_checkpoint_of_a_history_that_was_rolled_back_is_replaced),
         TEST(at_most_256_correctly_named_files_are_kept),
