@@ -53,6 +53,9 @@ BENCHMARKS = HEADLINE | {
     "copies": Benchmark(f"{BIN}/bench-petabyte", "", "copies 16", "bench-petabyte"),
     "stripes": Benchmark(f"{BIN}/bench-petabyte stripes", "200", "16", "bench-petabyte"),
     "packs": Benchmark(f"{BIN}/bench-petabyte packs", "", "16", "bench-petabyte"),
+    "catch-up": Benchmark(
+        "bench/catch-up", "", "--heights 1000 --pause 300 --only recording,genesis,pause", f"{TICKET} dsdn-node dsdn-validator"
+    ),
     "state": Benchmark("bench/state", "--events 2000000", "--events 10000 --only files,growth", TICKET),
     "gas": Benchmark(f"{BIN}/bench-gas", "", "", "bench-gas"),
 }
