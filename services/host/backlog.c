@@ -4,14 +4,14 @@
 
 enum { SAMPLE_MS = 1000, SAMPLES = 8, PACE_HEIGHTS = 32 };
 
-void backlog_note(struct backlog *b, const struct dsdn_da_height *height)
+void backlog_note(struct host_backlog *b, const struct dsdn_da_height *height)
 {
     if (height->height <= b->newest.height) return;
     b->newest = (struct dsdn_da_head){height->height, height->time_ms};
     if (!b->first.height) b->first = b->newest;
 }
 
-static uint64_t credible_head(const struct backlog *b, const struct backlog_view *v)
+static uint64_t credible_head(const struct host_backlog *b, const struct backlog_view *v)
 {
     if (!v->is_claim) return v->head;
     const uint64_t heights = b->newest.height - b->first.height;
@@ -21,7 +21,7 @@ static uint64_t credible_head(const struct backlog *b, const struct backlog_view
     return MIN(v->head, b->newest.height + ((v->time_ms - b->newest.time_ms) / block_ms));
 }
 
-static void sample(struct backlog *b, const struct backlog_view *v)
+static void sample(struct host_backlog *b, const struct backlog_view *v)
 {
     const uint64_t passed_ms = v->now_ms - b->sampled_ms;
     if (b->sampled_want && passed_ms < SAMPLE_MS) return;
@@ -37,11 +37,11 @@ static void sample(struct backlog *b, const struct backlog_view *v)
 }
 
 /* The head never falls, because peers come and go with their claims. */
-void backlog_judge(struct backlog *b, const struct backlog_view *v)
+void backlog_judge(struct host_backlog *b, const struct backlog_view *v)
 {
     const uint64_t head = MAX(b->head, credible_head(b, v));
     if (!v->is_behind || head < v->want || head - v->want < BACKLOG_FAR_HEIGHTS) {
-        *b = (struct backlog){.first = b->first, .newest = b->newest};
+        *b = (struct host_backlog){.first = b->first, .newest = b->newest};
         return;
     }
     b->head = head;

@@ -14,7 +14,7 @@
 enum { BACKLOG_FAR_HEIGHTS = 64 };
 
 /* Zeroed: nothing was read yet. */
-struct backlog {
+struct host_backlog {
     uint64_t head;         /* that it is far behind; 0: it is not */
     uint64_t seconds_left; /* an estimate; 0: there is none */
 
@@ -33,7 +33,7 @@ struct backlog_view {
 };
 
 /* Takes a verified height. */
-void backlog_note(struct backlog *b, const struct dsdn_da_height *height);
-void backlog_judge(struct backlog *b, const struct backlog_view *v);
+void backlog_note(struct host_backlog *b, const struct dsdn_da_height *height);
+void backlog_judge(struct host_backlog *b, const struct backlog_view *v);
 
 #endif

@@ -88,7 +88,7 @@ struct follower {
     struct dsdn_follow *follow;
     struct light *light; /* not NULL: rows are read by proof (light.h), and there is no `da`, `follow` or `fallback` */
     struct dsdn_follow_report report; /* of opening the log */
-    struct backlog backlog;           /* as of the last turn */
+    struct host_backlog backlog;      /* as of the last turn */
     bool unsynced;
     bool lent; /* a job is using the log, so it is not read for peers */
     struct height_cache *cache; /* a private ledger's heights are kept opened */

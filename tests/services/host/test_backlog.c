@@ -5,13 +5,13 @@
 
 enum { BLOCK_MS = 2600, HEAD = 100000 };
 
-static struct backlog b;
+static struct host_backlog b;
 static struct backlog_view view;
 
 static int set_up(void **unused)
 {
     (void)unused;
-    b = (struct backlog){};
+    b = (struct host_backlog){};
     view = (struct backlog_view){
         .want = 1, .head = HEAD, .is_behind = true, .now_ms = 5000, .time_ms = (uint64_t)HEAD * BLOCK_MS};
     return 0;
