@@ -113,7 +113,7 @@ static const struct cli_option rows[] = {
     {"bid-bonds", 0, CLI_TEXT, "NUSA", AT(bid_bonds), 0, 0, RUN, "DSDN_NODE_BID_BONDS", NULL, "the most to have in bonds at a time (10)", NULL},
     {"bid-linux", 0, CLI_FLAG, NULL, AT(bid_programs), 0, 0, RUN, "DSDN_NODE_BID_LINUX", NULL,
      "also bid for Linux programs, whose results validators can vote against\n"
-     "A vote against a result slashes the node.", NULL},
+     "A vote against a result costs the node its bond and its pay.", NULL},
     {"offer-price", 0, CLI_TEXT, "NUSA", AT(offer_price), 0, 0, RUN, "DSDN_NODE_OFFER_PRICE", NULL,
      "sell slots in the order book, at this price for a slot and an hour (docs/guide/compute.md)\n"
      "The node renews its offer and collects the payments by itself.", NULL},
