@@ -44,7 +44,7 @@ check_verifier dsdn-replay --verify
 
 module=$bin/../verifier/dist/verifier.wasm # a sanitized build has none
 if can_run dsdn-verify node "$module"; then
-    cp -r "$source_dir/sdks/node" package && cp "$module" package/browser
+    cp -r "$source_dir/sdks/node" package && cp "${module%/*}"/*.wasm package/browser
     check_verifier node "package/$(jq -r '.bin["dsdn-verify"]' package/package.json)"
 fi
 exit $failed

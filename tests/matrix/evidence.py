@@ -79,9 +79,10 @@ def checkpoint_statuses(world: World) -> dict[str, int]:
     true, forged = (f"--from checkpoint:{path}" for path in (Path("early.checkpoint"), world.forged_checkpoint(ATTEST_EVERY)))
     commands = re.findall(r"__fish_use_subcommand -a (\w+)", programs.output_of("dsdn-replay", "completion", "fish"))
     taking = {name for name in commands if name not in ("help", "completion") and "--from" in programs.options_of(name)}
-    untried = taking - {line.split()[0] for line in STARTING_AT_A_CHECKPOINT} - {"serve", "capsule"}
+    untried = taking - {line.split()[0] for line in STARTING_AT_A_CHECKPOINT} - {"serve", "capsule", "invoice"}
     assert not untried, f"these commands take --from, and are not in STARTING_AT_A_CHECKPOINT: {untried}"
     statuses = {f"serve recording.dsdn {forged}": 3, f"data --follow {forged}": 3, f"{FOLLOWING} --to seq:8 {forged}": 3}
+    statuses[f"invoice recording.dsdn {true}"] = 1  # its --from is the start of the period
     lines = [line.format("recording.dsdn") for line in STARTING_AT_A_CHECKPOINT]
     for line in *lines, "-", "data", *(f"query {source} --table head" for source in ("-", "data", "days")):
         statuses |= {f"{line} {true}": 0, f"{line} {forged}": 3}
