@@ -541,7 +541,6 @@ static int judge_backlog(struct follower *f, bool has_read, struct dsdn_error *e
     if (f->backlog.head) dsdn_follow_fall_behind(f->follow, f->backlog.head, f->options.replaying);
     /* Nobody asks for a newer head meanwhile, so an old one does not show that the chain stands still. */
     if (f->backlog.head && has_read) f->router.primary.head_ms = clock_ticks();
-    if (f->options.kept) f->options.kept->follow = f->follow;
     if (f->backlog.head || (is_behind && !was_far)) return DSDN_OK;
     int rc = was_far ? dsdn_follow_draw_near(f->follow, error) : DSDN_OK;
     if (f->options.kept) checkpoints_draw_near(f->options.kept); /* an earlier run may have skipped some */
@@ -553,6 +552,7 @@ static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *err
     const uint64_t read_to = f->backlog.newest.height;
     wait_ms = join_wait(&f->join, wait_ms);
     prefer_checkpoint(f);
+    if (f->options.kept) f->options.kept->follow = f->follow; /* the first batch may make it write a step */
     /* Otherwise a turn in which no height arrives would pass for the end of a full state directory. */
     int rc = dsdn_pages_refusals() ? dsdn_follow_resume(f->follow, error) : DSDN_OK;
     if (!rc && !f->join.starting) rc = read_some(f, wait_ms, error);

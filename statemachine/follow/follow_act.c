@@ -185,6 +185,14 @@ static bool outweighs_state(struct dsdn_follow *f, uint64_t next)
 /* Writing a checkpoint stops everything for as long as its size takes, and saves the replay of what the log
  * has grown by since the one before.  So the first is never dearer than the second, however large the state.
  */
+bool dsdn_follow_affords_checkpoint(struct dsdn_follow *f, const struct dsdn_engine *e, bool declared)
+{
+    /* The first one is estimated once, so it is written even if the state grows faster than the log. */
+    if (!f->checkpoint_bytes) f->checkpoint_bytes = dsdn_checkpoint_least_bytes(e);
+    return (declared && f->options.attests) ||
+           (f->checkpoint_bytes <= f->options.checkpoint_small || f->grown_bytes >= f->checkpoint_bytes);
+}
+
 static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
 {
     uint64_t at = f->options.attested ? next - 1 : next;
@@ -193,10 +201,7 @@ static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
     if (dsdn_follow_restart_due(f, next)) return true;
     if (!at || (!declared && at % f->options.checkpoint_every)) return false;
     if (f->guided && !f->options.short_lived) return outweighs_state(f, next);
-    /* The first one is estimated once, so it is written even if the state grows faster than the log. */
-    if (!f->checkpoint_bytes) f->checkpoint_bytes = dsdn_checkpoint_least_bytes(f->engine);
-    return (declared && f->options.attests) ||
-           (f->checkpoint_bytes <= f->options.checkpoint_small || f->grown_bytes >= f->checkpoint_bytes);
+    return dsdn_follow_affords_checkpoint(f, f->engine, declared);
 }
 
 /* The batch of an action, with all that workers would have done for it. */

@@ -93,6 +93,8 @@ int dsdn_follow_skip(struct dsdn_follow *f, struct dsdn_error *error)
     struct follow_behind *b = &f->behind;
     struct follow_root skipped = {.next = applied_cnt(f)};
     struct dsdn_roots roots;
+    /* An earlier run may have written it before it was settled, even on another branch. */
+    dsdn_follow_checkpoint_delete(f, skipped.next);
     if (!is_declared(f)) return DSDN_OK;
     const int rc = dsdn_engine_root(f->engine, f->options.jobs, &roots, error);
     if (rc) return rc;
@@ -140,8 +142,7 @@ int dsdn_follow_write_skipped(struct dsdn_follow *f, uint64_t sequence, struct d
     if (sequence < f->first || sequence >= applied_cnt(f))
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu is not in the log",
                          (unsigned long long)sequence);
-    for (size_t i = 0; i < f->checkpoint_cnt; i++)
-        if (f->checkpoints[i].next == sequence + 1) return DSDN_OK;
+    if (dsdn_follow_has_checkpoint(f, sequence + 1)) return DSDN_OK;
     int rc = dsdn_store_sync(f->store, error);
     if (!rc) rc = dsdn_follow_state_at(f, sequence + 1, &past, NULL, error);
     if (!rc) rc = dsdn_follow_checkpoint_of(f, past, error);

@@ -215,6 +215,9 @@ int dsdn_follow_checkpoint_of(struct dsdn_follow *f, struct dsdn_engine *engine,
 void dsdn_follow_checkpoints_cut(struct dsdn_follow *f, uint64_t next);
 void dsdn_follow_checkpoints_prune(struct dsdn_follow *f);
 void dsdn_follow_checkpoint_forget(struct dsdn_follow *f, size_t at);
+bool dsdn_follow_has_checkpoint(const struct dsdn_follow *f, uint64_t next);
+/* Only the file and its row in the index, if they exist. */
+void dsdn_follow_checkpoint_delete(struct dsdn_follow *f, uint64_t next);
 void dsdn_follow_checkpoint_path(const struct dsdn_follow *f, char out[FOLLOW_PATH + 64], uint64_t next);
 /* Record in the index that the checkpoint which the log starts from is verified. */
 void dsdn_follow_vouch_first(struct dsdn_follow *f);
@@ -317,6 +320,8 @@ bool dsdn_follow_queue_ready(struct dsdn_follow *f, const struct dsdn_engine *e,
 
 /* Carry out all that the sequencer asks for. */
 int dsdn_follow_act(struct dsdn_follow *f, struct dsdn_error *error);
+/* Is a checkpoint of this state worth its time, where one has its turn? */
+bool dsdn_follow_affords_checkpoint(struct dsdn_follow *f, const struct dsdn_engine *e, bool declared);
 /* Add an ALARM event, outside dsdn_follow_act. */
 int dsdn_follow_alarm(struct dsdn_follow *f, const struct dsdn_error *what, struct dsdn_error *error);
 /* The header that was read at a height, or NULL. */

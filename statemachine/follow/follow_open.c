@@ -107,14 +107,25 @@ static int record_read(struct dsdn_follow *f, struct dsdn_error *error)
 
 /* ---- checkpoints ---- */
 
-void dsdn_follow_checkpoint_forget(struct dsdn_follow *f, size_t at)
+bool dsdn_follow_has_checkpoint(const struct dsdn_follow *f, uint64_t next)
+{
+    for (size_t i = 0; i < f->checkpoint_cnt; i++)
+        if (f->checkpoints[i].next == next) return true;
+    return false;
+}
+
+void dsdn_follow_checkpoint_delete(struct dsdn_follow *f, uint64_t next)
 {
     char path[FOLLOW_PATH + 64];
-    uint64_t next = f->checkpoints[at].next;
     struct dsdn_index *index = dsdn_store_index(f->store);
     dsdn_follow_checkpoint_path(f, path, next);
     f->io->unlink(f->io->self, path); /* one that stays costs room, nothing else */
     if (index) dsdn_index_remove_checkpoint(index, next - 1, NULL);
+}
+
+void dsdn_follow_checkpoint_forget(struct dsdn_follow *f, size_t at)
+{
+    dsdn_follow_checkpoint_delete(f, f->checkpoints[at].next);
     f->checkpoint_cnt--;
     memmove(f->checkpoints + at, f->checkpoints + at + 1, (f->checkpoint_cnt - at) * sizeof *f->checkpoints);
 }
@@ -349,10 +360,23 @@ static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next
     struct dsdn_replay_result result;
     if (dsdn_head(dsdn_engine_state(e))->sequence == next) return DSDN_OK;
     int rc = dsdn_follow_replay(f, e, options, &result, error);
-    if (!rc && opening) f->grown_bytes = result.bytes; /* or frequent restarts would put off every large checkpoint */
+    if (!rc && opening) f->grown_bytes += result.bytes; /* or frequent restarts would put off every large checkpoint */
     if (!rc && dsdn_head(dsdn_engine_state(e))->sequence != next)
         rc = dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET, "the log ends before batch %llu",
                           (unsigned long long)next);
+    return rc;
+}
+
+/* A run that was stopped while far behind may have skipped the newest declared root that is settled, and its
+ * declarations may be still to come.  So an opening that replays past it writes that checkpoint.  A failure costs only that. */
+static int replay_past_declared(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    if (!f->options.attested || f->options.short_lived || !next) return DSDN_OK;
+    const uint64_t sequence = next - 1 - (next - 1) % (uint64_t)DSDN_SETTING(s, attest_every);
+    if (!sequence || sequence < dsdn_head(s)->sequence || dsdn_follow_has_checkpoint(f, sequence + 1)) return DSDN_OK;
+    const int rc = replay_to(f, e, sequence + 1, true, error);
+    if (!rc && dsdn_follow_affords_checkpoint(f, e, true)) (void)dsdn_follow_checkpoint_of(f, e, NULL);
     return rc;
 }
 
@@ -374,6 +398,7 @@ int dsdn_follow_state_at(struct dsdn_follow *f, uint64_t next, struct dsdn_engin
         report->checkpoint = dsdn_head(dsdn_engine_state(e))->sequence;
         report->replayed = next - report->checkpoint;
     }
+    if (!rc && report) rc = replay_past_declared(f, e, next, error);
     if (!rc) rc = replay_to(f, e, next, report != NULL, error);
     if (rc) {
         dsdn_engine_free(e);

@@ -209,6 +209,37 @@ static void a_rollback_forgets_skipped_roots_and_is_followed_by_a_checkpoint(voi
     expect_same_file(BATCHES);
 }
 
+static void a_restart_has_the_newest_settled_root_again(void **unused)
+{
+    uint64_t skipped_cnt = 0;
+    (void)unused;
+    for (uint64_t height = START + 20; height < START + 60; height += EVERY + 1) {
+        dsdn_follow_fall_behind(fol.f, LAST + 1000, NULL);
+        fol_read(&fol, height);
+        fol_read(&current, height);
+        const uint64_t settled = newest_settled();
+        skipped_cnt += !size_of(settled);
+        need(dsdn_follow_sync(fol.f, &error));
+        fol_restart(&fol);
+        assert_int_equal(newest_settled(), settled);
+        expect_same_file(settled);
+    }
+    assert_true(skipped_cnt > 1);
+}
+
+static void an_earlier_run_leaves_no_file_in_place_of_a_skipped_one(void **unused)
+{
+    uint8_t root[32];
+    (void)unused;
+    fol_read(&fol, START + 1 + (3 * EVERY));
+    need(dsdn_follow_sync(fol.f, &error));
+    fol_restart(&fol);
+    assert_true(fol.next < 3 * EVERY && size_of(3 * EVERY));
+    dsdn_follow_fall_behind(fol.f, LAST + 1000, NULL);
+    fol_read(&fol, START + 1 + (3 * EVERY));
+    assert_true(dsdn_follow_skipped_root(fol.f, 3 * EVERY, root) && !size_of(3 * EVERY));
+}
+
 static void no_height_is_given_up_that_a_restart_at_the_head_wants(void **unused)
 {
     uint64_t highest = 0;
@@ -234,6 +265,8 @@ int main(void)
         TEST(a_skipped_checkpoint_can_be_asked_for),
         TEST(one_can_be_written_while_a_batch_is_applied),
         TEST(a_rollback_forgets_skipped_roots_and_is_followed_by_a_checkpoint),
+        TEST(a_restart_has_the_newest_settled_root_again),
+        TEST(an_earlier_run_leaves_no_file_in_place_of_a_skipped_one),
         TEST(no_height_is_given_up_that_a_restart_at_the_head_wants),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

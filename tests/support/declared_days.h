@@ -20,6 +20,7 @@ static struct dsdn_lines lines = {.fd = -1};
 static struct checkpoints server;
 static struct join_need follower;
 static uint32_t filler_rows; /* make a checkpoint larger */
+static const struct net_parameter *days_parameters;
 
 /* validators: bits of `keys`; stakes: NULL for none. */
 static struct dsdn_engine *state_of_day(uint64_t day, unsigned validators, const uint64_t *stakes)
@@ -96,7 +97,7 @@ static void start_server(void)
 
 static void days_open(void)
 {
-    net_open(&net, true, NULL);
+    net_open(&net, true, days_parameters);
     for (int i = 0; i < KEYS; i++) key_make(&keys[i], (uint8_t)(40 + i));
     memcpy(keys, net.member, sizeof net.member);
     data = scratch_make();

@@ -6,6 +6,7 @@
 
 #include "roles/tables.h"
 #include "services/host/agreement.h"
+#include "services/host/checkpoints.h"
 #include "services/host/follower.h"
 
 static struct follower follower;
@@ -292,6 +293,24 @@ static void far_behind_only_the_heights_that_a_restart_wants_are_cached(void **u
     assert_in_range(dsdn_follow_want(follower.follow), 230, 241);
     need(follower_catch_up(&follower, 1000, &error));
     assert_true(!primary.delivered && dsdn_head(follower_state(&follower))->sequence == 140);
+}
+
+static void expect_log_for_steps(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    (void)self, (void)e, (void)batch;
+    assert_ptr_equal(options.kept->follow, follower.follow);
+}
+
+/* An earlier run may have skipped one that the first declaration makes a step. */
+static void the_kept_checkpoints_have_the_log_from_the_first_batch(void **unused)
+{
+    static struct checkpoints kept;
+    (void)unused;
+    options.kept = &kept;
+    options.applied = expect_log_for_steps;
+    need(reopen());
+    (void)publish_after(GENESIS);
+    assert_true(!turn() && applied_cnt == 1);
 }
 
 static void a_halt_ends_the_turn_with_its_error(void **unused)
@@ -619,6 +638,7 @@ int main(void)
         TEST(a_failed_sync_or_trim_is_reported_and_repeated),
         TEST(heights_before_the_settled_batch_are_released),
         TEST(far_behind_only_the_heights_that_a_restart_wants_are_cached),
+        TEST(the_kept_checkpoints_have_the_log_from_the_first_batch),
         TEST(a_halt_ends_the_turn_with_its_error),
         TEST(failures_of_the_node_pass_and_local_ones_do_not),
         TEST(trouble_lasts_until_a_height_or_the_word_that_there_is_none),

@@ -2,6 +2,8 @@
  * that lies.  Requests are calls into the coordinator's store; test_join.sh has HTTP. */
 #include "tests/support/declared_days.h"
 
+#include "statemachine/behind.h"
+
 static struct join_found found;
 static void (*lie_in_offer)(struct offer *offer);
 static size_t flipped_declaration, flipped_file; /* from the end; 0: none */
@@ -411,10 +413,126 @@ static void test_damaged_and_misnamed_files_are_not_offered(void **state)
     assert_int_not_equal(checkpoints_open(&server, NULL), 0);
 }
 
+/* ---- a server with a real log, which it reads far behind ---- */
+
+enum { PERIOD = 4, DELAY = 9, TERM = 20, TERMS = 4, LAST_HEIGHT = START + (TERM * TERMS) };
+
+static struct fol reader;
+static uint64_t nonces[KEYS];
+static uint8_t declared_roots[TERM * TERMS][32];
+
+static void add_signed(int author, uint32_t event, const uint8_t *payload, uint32_t len)
+{
+    need(dsdn_batch_builder_begin(net.builder, DSDN_BUNDLE_POOL, keys[author].public_key, ++nonces[author], 0, &error));
+    need(dsdn_batch_builder_event(net.builder, dsdn_event_table.events[event].type, 1, payload, len, &error));
+    need(dsdn_batch_builder_end(net.builder, net.genesis.hash, &keys[author], &error));
+}
+
+/* Set n has the keys n to n + 2, so a newcomer gets from each set only to the next. */
+static void change_quorum(int set)
+{
+    const uint32_t event = dsdn_EVENT_quorum_validator_set_declared;
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
+    struct dsdn_sign_key sorted[3] = {keys[set], keys[set + 1], keys[set + 2]};
+    uint8_t members[3][32], approval[96] = {0}, payload[512], digest[32];
+    uint32_t len;
+    qsort(sorted, 3, sizeof *sorted, by_key);
+    for (int i = 0; i < 3; i++) memcpy(members[i], sorted[i].public_key, 32);
+    const struct dsdn_ev_quorum_validator_set_declared e = {
+        .set_id = (uint32_t)set, .members = {members[0], 3, sizeof members}, .threshold_pct = 67, .approvals = {approval, 1, sizeof approval}};
+    memcpy(approval, keys[set + 1].public_key, 32);
+    need(dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, &error));
+    need(dsdn_embedded_message(desc, 1, "approvals", net.genesis.hash, keys[set].public_key, nonces[set] + 1, payload, len, digest, &error));
+    dsdn_sign(&keys[set + 1], digest, approval + 32);
+    need(dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, &error));
+    add_signed(set, event, payload, len);
+}
+
+static void declare_and_change(struct net *n)
+{
+    const int sequence = n->node_cnt, set = sequence / TERM, declared = sequence - DELAY;
+    uint8_t payload[40];
+    if (set && sequence % TERM == 0) change_quorum(set);
+    if (declared <= 0 || declared % PERIOD) return;
+    dsdn_store64(payload, (uint64_t)declared);
+    memcpy(payload + 8, declared_roots[declared], 32);
+    add_declaration(NULL, (uint64_t)declared, declared_roots[declared]);
+    for (int i = set; i < set + 3; i++) add_signed(i, dsdn_EVENT_checkpoint_declared, payload, sizeof payload);
+}
+
+static void tell_server(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    (void)self;
+    checkpoints_applied(&server, dsdn_engine_state(e), batch);
+}
+
+static void start_far_behind(void)
+{
+    start_server();
+    fol_start(&reader);
+    server.follow = reader.f;
+    dsdn_follow_fall_behind(reader.f, LAST_HEIGHT + 1000, NULL);
+}
+
+static void stop_reader(void)
+{
+    need(dsdn_follow_sync(reader.f, &error));
+    checkpoints_close(&server);
+    fol_stop(&reader);
+}
+
+static void post_terms(void)
+{
+    struct dsdn_roots roots;
+    memset(nonces, 0, sizeof nonces);
+    for (int tip = GENESIS; net.now < LAST_HEIGHT;) {
+        tip = net_make(&net, &(struct net_batch){.parent = tip, .origin = net.now, .fill = declare_and_change});
+        need(dsdn_engine_root(net_state(&net, tip), 1, &roots, &error));
+        memcpy(declared_roots[tip], roots.state, 32);
+        net_block(&net, net.now + 1);
+        net_post(&net, tip, false);
+    }
+    assert_int_equal(dsdn_head(dsdn_engine_state(net.engine))->quorum_set, TERMS - 1);
+}
+
+/* It is restarted every `stride` heights. */
+static void test_steps_of_a_server_that_was_far_behind(void **state)
+{
+    static const uint64_t strides[] = {LAST_HEIGHT, 7, 1};
+    (void)state;
+    for (size_t i = 0; i < sizeof strides / sizeof *strides; i++) {
+        days_parameters = (const struct net_parameter[]){{"attest_every", PERIOD}, {NULL, 0}};
+        assert_int_equal(tear_down(NULL) | set_up(NULL), 0);
+        days_parameters = NULL;
+        post_terms();
+        reader = (struct fol){.net = &net, .dir = sub(&data, "log")};
+        reader.options = (struct dsdn_follow_options){.catalogue = &dsdn_catalogue, .dir = reader.dir.text, .applied = tell_server,
+                                                      .genesis = {net.genesis.bytes, net.genesis.len},
+                                                      .attested = true, .attests = true, .checkpoint_small = 1};
+        start_far_behind();
+        for (uint64_t height = START + strides[i]; height < LAST_HEIGHT; height += strides[i]) {
+            fol_read(&reader, height);
+            stop_reader();
+            start_far_behind();
+        }
+        fol_read(&reader, LAST_HEIGHT);
+        need(dsdn_follow_draw_near(reader.f, &error));
+        checkpoints_draw_near(&server);
+        stop_reader();
+        follower.now_ms = LAST_HEIGHT * BLOCK_MS;
+        need(fetch());
+        assert_true(found.checkpoint && !found.pinned);
+        assert_int_equal(found.declared.sequence, (TERM * TERMS - 1 - DELAY) / PERIOD * PERIOD);
+        assert_memory_equal(found.declared.root, declared_roots[found.declared.sequence], 32);
+        assert_int_equal(downloads, TERMS - 1);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {TEST(test_months_of_changing_validators),
+                                       TEST(test_steps_of_a_server_that_was_far_behind),
                                        TEST(test_thresholds),
                                        TEST(test_stake_counts),
                                        TEST(test_sequencer_alone),
