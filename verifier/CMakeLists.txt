@@ -37,7 +37,7 @@ endmacro()
 file(GLOB_RECURSE sources RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.c ${root}/statemachine/*.c ${root}/roles/*.c
      ${root}/sinks/exec/ledger/*.c ${root}/audit/plan/*.c ${root}/audit/decide/*.c ${root}/audit/tell/*.c *.c)
 list(FILTER sources EXCLUDE REGEX "^log/(cpu_start|hash/crc32c|machine|private_dir|text/env_file|fallback_message|archive/archive_(write|resume|grow|stream))")
-list(FILTER sources EXCLUDE REGEX "^log/store/(index|remove_tree|ssh_agent|suspend)")
+list(FILTER sources EXCLUDE REGEX "^log/store/(index|linked_segments|remove_tree|ssh_agent|suspend)")
 list(FILTER sources EXCLUDE REGEX "^log/codec/(lines|filter|random_event|key_file|key_guard|batch_builder)|/(avx|neon|shani|armv8)")
 list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|reducer_check|nearest))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c|plan/where.c")

@@ -3,6 +3,7 @@
 #include "audit/heights/finality.h"
 #include "audit/heights/trust_file.h"
 #include "audit/parallel/derived.h"
+#include "log/linked_segments.h"
 #include "log/trim.h"
 #include "net/clock.h"
 #include "statemachine/follow_module.h"
@@ -24,6 +25,13 @@ bool assembly_is_possible(const char *dir)
 
 /* ---- opening and closing ---- */
 
+/* A ticket's log serves only this audit, unless it is in --state.  Then nothing reads the hashes of its
+ * segments, which those of the workers lack. */
+static bool needs_hashes(const struct division *d)
+{
+    return !d->peers || d->options.state;
+}
+
 static int open_log(struct assembly *a, struct dsdn_error *error)
 {
     const char *dir = a->division->log_dir;
@@ -33,8 +41,7 @@ static int open_log(struct assembly *a, struct dsdn_error *error)
     int rc = dsdn_store_create(dir, &options, (struct dsdn_view){g->bytes, g->len}, g->hash, NULL, error);
     if (!rc || rc == DSDN_E_EXISTS) rc = dsdn_store_open(dir, &options, &a->log, NULL, error);
     if (rc) return rc;
-    /* A ticket's log serves only this audit, unless it is in --state, and nothing then reads these hashes. */
-    if (a->division->peers && !a->division->options.state) dsdn_store_skip_hashes(a->log);
+    if (!needs_hashes(a->division)) dsdn_store_skip_hashes(a->log);
     dsdn_store_info(a->log, &info);
     if (!info.next_sequence && assembly_is_possible(dir)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_EXISTS, "an earlier run has begun the log");
@@ -126,19 +133,38 @@ static int copy_batch(struct assembly *a, struct dsdn_source *from, struct batch
                                        listed.events, r.flags, error);
 }
 
-static int copy_batches(struct assembly *a, const struct worker_process *p, uint64_t first, uint64_t end,
+/* Moves *next and the source behind the whole segments that start there. */
+static int link_segments(struct assembly *a, struct dsdn_store *store, struct dsdn_source *from, uint64_t end,
+                         uint64_t *next, struct dsdn_error *error)
+{
+    struct dsdn_store_info log;
+    if (!dsdn_store_starts_segment(store, *next)) return DSDN_OK;
+    const int rc = dsdn_store_link_segments(a->log, store, end, error);
+    if (rc) return rc;
+    dsdn_store_info(a->log, &log);
+    *next = log.next_sequence;
+    return dsdn_source_seek(from, *next, error);
+}
+
+static int take_batches(struct assembly *a, const struct worker_process *p, uint64_t next, uint64_t end,
                         struct dsdn_error *error)
 {
     char dir[DSDN_CHECKPOINT_PATH];
+    struct dsdn_store *store = NULL;
     struct dsdn_source *from = NULL;
     struct batch_list list;
     struct dsdn_buffer buffer = {0};
     int rc = batch_list_open(&list, p, a->division, "rbe", error);
-    if (!rc) rc = dsdn_log_source_open(derived_log(p, dir), NULL, &from, error);
-    if (!rc) rc = dsdn_source_seek(from, first, error);
-    for (uint64_t i = first; !rc && i < end; i++) rc = copy_batch(a, from, &list, &buffer, error);
+    if (!rc) rc = dsdn_store_open(derived_log(p, dir), NULL, &store, NULL, error);
+    if (!rc) rc = dsdn_store_source(store, &from, error);
+    if (!rc) rc = dsdn_source_seek(from, next, error);
+    while (!rc && next < end) {
+        if (!needs_hashes(a->division)) rc = link_segments(a, store, from, end, &next, error);
+        if (!rc && next++ < end) rc = copy_batch(a, from, &list, &buffer, error);
+    }
     dsdn_buffer_free(&buffer);
     dsdn_source_close(from);
+    dsdn_store_close(store);
     batch_list_close(&list);
     return rc;
 }
@@ -151,7 +177,7 @@ static int extend_log(struct assembly *a, const struct worker_process *p, uint64
     int rc, attempts = 0;
     do {
         dsdn_store_info(a->log, &log);
-        rc = copy_batches(a, p, log.next_sequence, end, error);
+        rc = take_batches(a, p, log.next_sequence, end, error);
     } while (rc && p->pid && ++attempts < COPY_ATTEMPTS);
     if (!rc) rc = dsdn_store_sync(a->log, error);
     /* The first segment is read again when it closes, whereas later ones are hashed as they are written. */

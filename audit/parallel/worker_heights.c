@@ -18,7 +18,8 @@
 
 #include <stdlib.h>
 
-enum { TRIES_PER_WINDOW = 16 }; /* heights at which a joint may lie */
+enum { TRIES_PER_WINDOW = 16 };    /* heights at which a joint may lie */
+enum { SEGMENT_BYTES = 16 << 20 }; /* the parent may link whole ones, and copies the rest */
 
 struct passed {
     struct audited_mark mark;
@@ -229,6 +230,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
                                                 .applied = applied,
                                                 .self = f,
                                                 .scratch = scratch,
+                                                .segment_bytes = f->division->log_dir ? SEGMENT_BYTES : 0,
                                                 .event_ids = true};
     int rc = dsdn_follow_open(&options, &f->feed.follow, NULL, error);
     if (rc) return rc;

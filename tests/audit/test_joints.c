@@ -2,7 +2,7 @@
    --wrap=peers_get --wrap=dsdn_follow_digest --wrap=feed_run --wrap=proof_source_result
    --wrap=invariants_batch --wrap=schedule_join --wrap=proof_source_open --wrap=onlooker_go_back
    --wrap=onlooker_count --wrap=peers_list_checkpoints --wrap=peers_redial --wrap=peers_await_news
-   --wrap=p2p_turn --wrap=first_answer */
+   --wrap=p2p_turn --wrap=first_answer --wrap=dsdn_follow_open --wrap=dsdn_store_link_segments */
 /* Each reason for which ranges are not joined, on its own.  A real fault usually gives several at once, so
  * some are planted in what a worker is told. */
 #include "tests/audit/history_rig.h"
@@ -11,6 +11,7 @@
 #include "audit/check/onlooker.h"
 #include "audit/parallel/schedule.h"
 #include "audit/decide/invariants.h"
+#include "log/linked_segments.h"
 #include "statemachine/follow_digest.h"
 #include "tests/support/scale.h"
 
@@ -172,6 +173,31 @@ INSTEAD(int, first_answer, (struct peers * p, const struct dsdn_origin *anchor, 
     return DSDN_OK;
 }
 
+/* ---- the workers' segments ---- */
+
+static uint64_t segment_bytes; /* 0: as usual */
+static uint64_t linked_batches;
+
+INSTEAD(int, dsdn_follow_open,
+        (const struct dsdn_follow_options *options, struct dsdn_follow **out,
+         struct dsdn_follow_report *opened, ERROR))
+{
+    struct dsdn_follow_options changed = *options;
+    if (segment_bytes) changed.segment_bytes = segment_bytes;
+    return __real_dsdn_follow_open(&changed, out, opened, why);
+}
+
+INSTEAD(int, dsdn_store_link_segments,
+        (struct dsdn_store * store, struct dsdn_store *from, uint64_t end, ERROR))
+{
+    struct dsdn_store_info before, after;
+    dsdn_store_info(store, &before);
+    const int rc = __real_dsdn_store_link_segments(store, from, end, why);
+    dsdn_store_info(store, &after);
+    linked_batches += after.next_sequence - before.next_sequence;
+    return rc;
+}
+
 /* ---- whole audits ---- */
 
 static void begin_with_point(struct history history)
@@ -313,6 +339,22 @@ static void ranges_from_peers_are_compared_at_their_joint(void **state)
     trouble = NO_TROUBLE;
 }
 
+/* Those of a worker have no hashes, so a log that lasts gets copies. */
+static void whole_segments_are_linked_into_a_log_that_is_thrown_away(void **state)
+{
+    (void)state;
+    begin_history(NO_FAILOVER);
+    for (segment_bytes = 1; segment_bytes < 2000; segment_bytes += 1500) {
+        linked_batches = 0;
+        assert_int_equal(saved_ranges_of(offer(PEERS, HEAD)), 2);
+        assert_int_equal(linked_batches, 0);
+        assert_int_equal(ranges_of(offer(PEERS, HEAD)), 2);
+        assert_true(linked_batches > 0);
+        assert_null(strstr(last.err, "continuing"));
+    }
+    segment_bytes = 0;
+}
+
 /* Batch 2 is in the first range.  Batch 6 is in the second, and names a root of the first. */
 static void a_saved_log_has_the_findings_of_each_range(void **state)
 {
@@ -426,6 +468,7 @@ int main(void)
         cmocka_unit_test(an_unexpected_root_in_days_is_left_to_one_pass),
         cmocka_unit_test(a_log_and_its_proofs_may_end_at_different_batches),
         cmocka_unit_test(ranges_from_peers_are_compared_at_their_joint),
+        cmocka_unit_test(whole_segments_are_linked_into_a_log_that_is_thrown_away),
         cmocka_unit_test(a_saved_log_has_the_findings_of_each_range),
         cmocka_unit_test(ranges_save_no_height_that_is_not_linked_to_the_trusted_header),
         cmocka_unit_test(heights_that_come_during_the_ranges_are_read),
