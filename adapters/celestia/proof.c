@@ -131,9 +131,8 @@ int proof_add_rows(const struct proof_parts *parts, const struct dsdn_row_set *s
     return rc || !run_cnt ? rc : make_blobs(runs, run_cnt, false, NULL, out, NULL);
 }
 
-int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
-                               const uint8_t hash[32], struct dsdn_height_blobs *out,
-                               struct dsdn_error *error)
+static int verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN], const uint8_t hash[32], bool commitments,
+                  struct dsdn_height_blobs *out, struct dsdn_error *error)
 {
     struct dsdn_share_run runs[DSDN_NMT_LEAVES_MAX / 2];
     struct proof_parts parts;
@@ -154,15 +153,28 @@ int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAM
     rc =
         dsdn_row_set_verify(parts.row_set.bytes, parts.row_set.len, ns, header.data_hash.bytes, &set, &inner);
     /* Without this memory the shares are hashed twice. */
-    struct dsdn_nmt_node *leaves = rc ? NULL : malloc((parts.rows.len / DSDN_SHARE_LEN + 1) * sizeof *leaves);
+    struct dsdn_nmt_node *leaves = rc || !commitments ? NULL : malloc((parts.rows.len / DSDN_SHARE_LEN + 1) * sizeof *leaves);
     dsdn_nmt_rows_start(&all, ns, 0);
     if (!rc) rc = add_rows(&parts, &set, &all, runs, &run_cnt, leaves, &inner);
     if (!rc) rc = dsdn_nmt_rows_finish(&all, &inner);
-    if (!rc) rc = make_blobs(runs, run_cnt, true, leaves, out, &inner);
+    if (!rc) rc = make_blobs(runs, run_cnt, commitments, leaves, out, &inner);
     free(leaves);
     if (rc) return dsdn_fail(error, rc, "height %lld: %s", (long long)header.height, inner.message);
     proof_name_blobs(out, proof, &header, own);
     return DSDN_OK;
+}
+
+int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
+                               const uint8_t hash[32], struct dsdn_height_blobs *out,
+                               struct dsdn_error *error)
+{
+    return verify(proof, ns, hash, true, out, error);
+}
+
+int dsdn_celestia_proof_verify_bytes(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
+                                     const uint8_t hash[32], struct dsdn_height_blobs *out, struct dsdn_error *error)
+{
+    return verify(proof, ns, hash, false, out, error);
 }
 
 uint64_t dsdn_celestia_time_ms(struct dsdn_celestia_time time)

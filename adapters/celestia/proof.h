@@ -55,6 +55,9 @@ uint64_t dsdn_celestia_time_ms(struct dsdn_celestia_time time);
 int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
                                const uint8_t hash[32], struct dsdn_height_blobs *out,
                                struct dsdn_error *error);
+/* The same checks, but the blobs' share commitments are left zero.  They only name a blob, and take a second tree. */
+int dsdn_celestia_proof_verify_bytes(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
+                                     const uint8_t hash[32], struct dsdn_height_blobs *out, struct dsdn_error *error);
 
 /* What a proof shows by itself.  A check that fails gives no reason: the audit or dsdn_celestia_proof_verify gives it. */
 struct dsdn_proof_check {

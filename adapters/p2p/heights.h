@@ -75,6 +75,8 @@ void heights_prefer_others(struct heights *h, bool on);
 
 /* heights_keep_nothing is for an owner that only reads.  Called before the first height, it has none stored, announced or served. */
 void heights_keep_nothing(struct heights *h);
+/* heights_skip_commitments is for an owner that records no blob's place: those from peers then have no share commitments. */
+void heights_skip_commitments(struct heights *h);
 /* heights_recall_expired restores heights_status.expired_to from an earlier run, for a layer that was just opened.  False: its pin
  * is at least as high as that, or as every header that is known, so nothing rests on the expired header any more. */
 bool heights_recall_expired(struct heights *h, uint64_t expired_to, uint64_t pin_height);

@@ -167,7 +167,7 @@ struct heights {
     uint32_t copy_poll_ms;
     unsigned copies_sent_past; /* a bit for each that has sent proofs to `past` */
     bool others_lead;          /* the layer has a Celestia node, but `reader` has delivered since that did */
-    bool awaits_node, prefers_checkpoint, prefers_others;
+    bool awaits_node, prefers_checkpoint, prefers_others, skips_commitments;
     bool accepts_expired; /* until the steps are recent again */
 };
 

@@ -353,6 +353,11 @@ void verify_advance(struct peer_reader *r)
         r->unknown_ms = heights_now(r->heights);
 }
 
+void heights_skip_commitments(struct heights *h)
+{
+    h->skips_commitments = true;
+}
+
 bool verify_next(struct peer_reader *r)
 {
     struct arrival *s = slot_at(r, r->next);
@@ -362,7 +367,8 @@ bool verify_next(struct peer_reader *r)
     dsdn_height_blobs_free(&r->blobs);
     r->blobs.height = (struct dsdn_da_height){.height = r->next, .time_ms = s->link.time_ms, .proof = {s->bytes, s->len}};
     memcpy(r->blobs.height.hash, s->link.hash, 32);
-    int rc = s->empty ? DSDN_OK : dsdn_celestia_proof_verify(r->blobs.height.proof, r->ns, s->link.hash, &r->blobs, &why);
+    typeof(dsdn_celestia_proof_verify) *verify = r->heights->skips_commitments ? dsdn_celestia_proof_verify_bytes : dsdn_celestia_proof_verify;
+    int rc = s->empty ? DSDN_OK : verify(r->blobs.height.proof, r->ns, s->link.hash, &r->blobs, &why);
     if (rc == DSDN_E_NO_MEMORY)
         r->stuck = why;
     else if (rc)

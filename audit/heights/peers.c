@@ -5,6 +5,7 @@
 #include "adapters/p2p/heights.h"
 #include "audit/heights/patience.h"
 #include "net/clock.h"
+#include "net/memory.h"
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/networks.h"
 
@@ -58,7 +59,10 @@ int peers_redial(struct peers *p, const struct audit_options *options, struct ds
     p->options = options;
     p->p2p = NULL;
     p->da = NULL;
-    return open_links(p, error);
+    dsdn_memory_tune(); /* a range has the process to itself */
+    const int rc = open_links(p, error);
+    if (!rc) heights_skip_commitments(p->p2p->heights); /* a range's log has no index */
+    return rc;
 }
 
 void peers_close(struct peers *p)

@@ -149,6 +149,14 @@ static void test_garbage(void **state)
             assert_int_equal(dsdn_celestia_proof_verify(height.proof, ns, height.hash, &blobs, &error), 0);
             assert_int_equal(blobs.height.blob_cnt, GARBAGE);
             dsdn_height_blobs_free(&blobs);
+            assert_int_equal(dsdn_celestia_proof_verify_bytes(height.proof, ns, height.hash, &blobs, &error), 0);
+            assert_int_equal(blobs.height.blob_cnt, GARBAGE);
+            for (uint32_t i = 0; i < GARBAGE; i++) {
+                const struct dsdn_da_blob *b = &blobs.height.blobs[i];
+                assert_true(b->len == height.blobs[i].len && dsdn_zero32(b->commitment));
+                assert_memory_equal(b->bytes, height.blobs[i].bytes, b->len);
+            }
+            dsdn_height_blobs_free(&blobs);
             uint8_t *changed = malloc(height.proof.len); /* in the last share, whose row is checked last */
             assert_non_null(changed);
             memcpy(changed, height.proof.bytes, height.proof.len);
@@ -156,6 +164,8 @@ static void test_garbage(void **state)
             assert_int_equal(dsdn_celestia_proof_verify((struct dsdn_view){changed, height.proof.len}, ns, height.hash, &blobs, &error),
                              DSDN_E_PROOF);
             assert_non_null(strstr(error.message, "another row root"));
+            assert_int_equal(dsdn_celestia_proof_verify_bytes((struct dsdn_view){changed, height.proof.len}, ns, height.hash, &blobs, &error),
+                             DSDN_E_PROOF);
             free(changed);
         }
         if (h == last) assert_int_equal(height.blobs[0].len, 100);
