@@ -303,6 +303,7 @@ static int read_primary(struct follower *f, uint32_t wait_ms, struct dsdn_da_hei
 {
     int rc = dsdn_da_next(f->da, wait_ms, height, answer, error);
     if (rc) return rc;
+    height->proof = height->step = (struct dsdn_view){NULL, 0}; /* as from the cache; reading ahead would copy them */
     rc = dsdn_height_open(&f->genesis, height, &f->opened, height, error);
     if (rc != DSDN_E_INCOMPLETE) return rc;
     f->beyond_key = (struct dsdn_da_head){height->height, height->time_ms};
