@@ -5,6 +5,8 @@
  * a declared root that will be the newest at the head.  It still computes every declared root that it would
  * have, so that they are compared as ever.
  *
+ * Nobody waits for its batches either, so it syncs by their bytes alone, and not by their number.
+ *
  * Nothing is lost by a wrong guess: a skipped checkpoint can be written later, by a replay from the one
  * before.  None of this changes which batches count, or the state that they lead to. */
 #ifndef DSDN_STATEMACHINE_BEHIND_H

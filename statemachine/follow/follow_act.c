@@ -250,7 +250,7 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     } else if (due && !skips && ((rc = dsdn_follow_retention_note(f, error)) || (rc = dsdn_follow_scratch_trim(f, error)))) {
         return rc;
     }
-    bool sync = f->unsynced_batches >= FOLLOW_SYNC_BATCHES || f->unsynced_bytes >= FOLLOW_SYNC_BYTES;
+    bool sync = (f->unsynced_batches >= FOLLOW_SYNC_BATCHES && !f->behind.head) || f->unsynced_bytes >= FOLLOW_SYNC_BYTES;
     return sync && !f->options.scratch && !f->guided ? dsdn_follow_sync(f, error) : DSDN_OK;
 }
 

@@ -2,6 +2,7 @@
 #include "tests/support/follow_one.h"
 
 #include "statemachine/behind.h"
+#include "statemachine/settled.h"
 
 #include <sys/stat.h>
 
@@ -240,6 +241,23 @@ static void an_earlier_run_leaves_no_file_in_place_of_a_skipped_one(void **unuse
     assert_true(dsdn_follow_skipped_root(fol.f, 3 * EVERY, root) && !size_of(3 * EVERY));
 }
 
+static uint64_t recorded_as_settled(const struct fol *f)
+{
+    uint64_t next;
+    need(dsdn_settled_read(f->dir.text, &next, &error));
+    return next;
+}
+
+static void the_number_of_batches_causes_no_sync(void **unused)
+{
+    (void)unused;
+    (void)chain_of(BATCHES - 1, LAST + 1, LAST + 60);
+    dsdn_follow_fall_behind(fol.f, LAST + 1000, NULL);
+    read_both(LAST + 60);
+    assert_true(recorded_as_settled(&current) > BATCHES);
+    assert_int_equal(recorded_as_settled(&fol), 0);
+}
+
 static void no_height_is_given_up_that_a_restart_at_the_head_wants(void **unused)
 {
     uint64_t highest = 0;
@@ -267,6 +285,7 @@ int main(void)
         TEST(a_rollback_forgets_skipped_roots_and_is_followed_by_a_checkpoint),
         TEST(a_restart_has_the_newest_settled_root_again),
         TEST(an_earlier_run_leaves_no_file_in_place_of_a_skipped_one),
+        TEST(the_number_of_batches_causes_no_sync),
         TEST(no_height_is_given_up_that_a_restart_at_the_head_wants),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
