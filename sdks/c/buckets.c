@@ -1,5 +1,5 @@
 /* buckets.c: the operations on buckets.  Each opens the handle's space and closes it again, so other processes can write in between.
- * The handle keeps only what it has read of the journal. */
+ * The handle keeps what it has read of the journal, and the space itself during a series of writes (held.h). */
 #include "sdks/c/visit.h"
 
 #include "client/buckets/bucket_history.h"
@@ -54,6 +54,13 @@ static void on_progress(void *self, uint64_t done, uint64_t total)
     agent_progress(((struct visit *)self)->space->client, &(struct dsdn_progress){.done = done, .total = total, .text = ""});
 }
 
+/* It does what an opening would. */
+static int resume(struct client_space *space, struct dsdn_error *error)
+{
+    const int rc = client_space_turn(space, error);
+    return rc ? rc : client_space_flush_gateway(space, error);
+}
+
 int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *client, bool writes, struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
@@ -63,7 +70,8 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
                                              .only_flushes = o->operation == SDK_FLUSH,
                                              .with_deleted = o->operation == SDK_UNDELETE || o->operation == SDK_RESTORE};
     if (!call->sdk->journal) call->sdk->journal = kept_journal_new(); /* without one, reads are only slower */
-    int rc = client_space_open_kept(client, &how, call->sdk->journal, &v->space, error);
+    v->space = held_space_take(&call->sdk->held, o);
+    int rc = v->space ? resume(v->space, error) : client_space_open_kept(client, &how, call->sdk->journal, &v->space, error);
     if (rc) return rc;
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,
@@ -87,7 +95,10 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
 int sdk_visit_close(struct visit *v, int rc)
 {
     folder_release(&v->place);
-    client_space_close(v->space);
+    if (!rc && v->may_stay_open)
+        held_space_keep(&v->call->sdk->held, v->space);
+    else
+        client_space_close(v->space);
     return rc;
 }
 
@@ -131,6 +142,7 @@ int sdk_visit_finish(struct visit *v, struct dsdn_error *error)
     /* A handle may be closed before its next commit, so nothing else would keep the RPO of a tier. */
     bool has_tier = v->space->options.writes && v->place.bucket && bucket_settings(v->place.bucket)->features.tier;
     bool flushes = v->call->options.flush || has_tier;
+    v->may_stay_open = v->space->options.writes && !flushes;
     int rc = !v->space->options.writes ? DSDN_OK : flushes ? folder_finish(&v->folders, error) : await_disk(v, error);
     if (rc) return rc;
     if (totals->conflicts && v->place.bucket && bucket_settings(v->place.bucket)->features.versioning)

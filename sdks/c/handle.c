@@ -80,11 +80,13 @@ static void run_call(struct dsdn_sdk *sdk, struct dsdn_sdk_call *call)
     sdk->current = call;
     pthread_mutex_unlock(&sdk->lock);
     sdk->row_lost.code = DSDN_OK;
+    if (!held_space_serves(&call->options)) held_space_close(&sdk->held);
     if ((operation == SDK_CONNECT) == !sdk->client)
         rc = operations[operation](call, sdk->client, &error);
     else
         rc = dsdn_fail(&error, DSDN_E_USAGE, "%s", sdk->client ? "the handle is already connected" : "the handle is not connected");
     if (sdk->row_lost.code) rc = client_fail(&error, &sdk->row_lost);
+    if (rc) held_space_close(&sdk->held);
     if (rc != SDK_LATER && sdk->client) add_reminders(sdk, call, rc);
     pthread_mutex_lock(&sdk->lock);
     sdk->current = NULL;
@@ -103,7 +105,8 @@ static void run_call(struct dsdn_sdk *sdk, struct dsdn_sdk_call *call)
 static void follow(struct dsdn_sdk *sdk)
 {
     pthread_mutex_unlock(&sdk->lock);
-    if (sdk->client) agent_idle(sdk->client);
+    held_space_expire(&sdk->held);
+    if (sdk->client && !sdk->held.space) agent_idle(sdk->client); /* writes read the log themselves */
     pthread_mutex_lock(&sdk->lock);
     for (struct dsdn_sdk_call *call = sdk->queue; call; call = call->next) call->parked = false;
 }
@@ -129,6 +132,7 @@ static void *serve(void *self)
     }
     while (sdk->queue) end_interrupted(sdk->queue);
     pthread_mutex_unlock(&sdk->lock);
+    held_space_close(&sdk->held);
     sdk_local_forget_all(sdk);
     sdk_output_forget_all(sdk);
     kept_journal_free(sdk->journal);

@@ -8,6 +8,7 @@
 #include "client/agent.h"
 #include "client/describe.h"
 #include "sdks/c/dsdn_sdk.h"
+#include "sdks/c/held.h"
 #include "sdks/c/options.h"
 
 #include <pthread.h>
@@ -30,6 +31,7 @@ struct dsdn_sdk {
     struct dsdn *client; /* NULL until `connect` has succeeded */
     uint32_t space;
     struct kept_journal *journal; /* of that space; NULL until a call has opened it */
+    struct held_space held;
     uint64_t rent_warning_ms; /* when the rent is checked next */
     struct dsdn_error row_lost; /* during the current call, whose result is then void */
     char *gateway; /* NULL: the default */

@@ -12,6 +12,7 @@ struct visit {
     struct folders folders;
     struct folder_place place;
     struct dsdn_error first_failure; /* of a single file */
+    bool may_stay_open;              /* its writes are not published yet (held.h) */
 };
 
 /* sdk_visit_close is due after a failure too, and returns rc. */

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A connection of the SDK reads while commands write, and a reading command empties a settled journal.
+# A connection of the SDK reads while commands write, and a reading command empties a settled journal.  Commands write while a
+# connection writes without flushing.
 # usage: test_bucket_reads.sh DIRECTORY with dsdn and its daemons
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -53,5 +54,28 @@ with dsdn.connect() as reader, dsdn.connect() as writer, concurrent.futures.Thre
         writer.put("files", "2", b"y" * round, flush=False)  # only the spool has it
         assert reader.get("files", "2") == b"y" * round
         assert reader.get("files", "50") == b"50\n"
+END
+
+python3 - "$patience" <<'END' || fail "commands beside a series of writes"
+import itertools, logging, os, subprocess, sys, dsdn
+
+logging.disable()
+command = ["timeout", sys.argv[1], "dsdn", "bucket", "flush", "--quiet"]
+
+with dsdn.connect() as net:
+    with subprocess.Popen(command) as flush:
+        for count in itertools.count(1):
+            net.put("files", f"series/{count}", b"s", flush=False)
+            if flush.poll() is not None:
+                break
+    assert flush.returncode == 0, "the series has kept a command waiting"
+
+    net.put("files", "forked", b"f", flush=False)
+    reading, writing = os.pipe()
+    if not os.fork():
+        os.close(writing)
+        os._exit(len(os.read(reading, 1)))  # when the parent has ended
+    assert subprocess.run(command).returncode == 0, "a child has inherited the lock"
+    assert len(net.list("files", "series")) == count
 END
 exit $failed

@@ -3,14 +3,22 @@
  --wrap=client_space_turn --wrap=client_space_progress --wrap=client_space_flush --wrap=client_space_fund
  --wrap=remote_calls --wrap=agent_now --wrap=clock_ticks --wrap=client_quote_placement
  --wrap=space_requests_ask
-   --wrap=folder_finish */
+   --wrap=folder_finish --wrap=client_space_open_kept */
 /* The SDK's operations on buckets, on a network in memory (docs/reference/sdk.md). */
 #include "tests/support/client_space_rig.h"
 
+#include "client/buckets/space_as.h"
 #include "tests/support/sdk_call.h"
 
 static unsigned tidied, renewed, conflicts;
 static struct folders finished;
+
+INSTEAD(int, client_space_open_kept,
+        (struct dsdn * a, const struct client_space_options *options, struct kept_journal *,
+         struct client_space **space, ERROR))
+{
+    return __wrap_client_space_open(a, options, space, why);
+}
 
 INSTEAD(int, folder_finish, (struct folders * f, ERROR))
 {
@@ -62,6 +70,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     forget_call();
+    held_space_close(&sdk.held);
     return stop(state);
 }
 
@@ -194,6 +203,50 @@ static void conflicts_are_reported_and_a_turn_can_stop_the_call(void **state)
     reports(INCOMPLETE, "not a mirror", call("sync", "{'source':'in','destination':'dsdn://test','delete':true}"));
 }
 
+static void put_unflushed(void)
+{
+    returns("'copied':1", call_with("put", "{'bucket':'test','key':'a','flush':false}", "a"));
+    assert_true(has_reached(BUCKET_SPOOL));
+}
+
+static bool spaces_are(unsigned opened, unsigned closed)
+{
+    return w.opened == opened && w.closed == closed;
+}
+
+static void unflushed_writes_share_one_opening_of_the_space(void **)
+{
+    put_unflushed();
+    put_unflushed();
+    returns("'deleted':1", call("remove", "{'bucket':'test','key':'a','flush':false}"));
+    held_space_expire(&sdk.held);
+    put_unflushed();
+    assert_true(spaces_are(1, 0));
+
+    returns("'key':'a'", call("get", "{'bucket':'test','key':'a'}"));
+    assert_true(spaces_are(2, 2));
+
+    put_unflushed();
+    returns("'copied':1", call_with("put", "{'bucket':'test','key':'b','flush':false,'days':9}", "b"));
+    assert_true(spaces_are(4, 3) && w.space.options.days == 9);
+}
+
+static void a_held_space_is_given_up_for_other_writers(void **)
+{
+    put_unflushed();
+    rig.now_ms += 1000;
+    held_space_expire(&sdk.held);
+    assert_true(spaces_are(1, 1));
+
+    put_unflushed();
+    rig.now_ms += 5000;
+    put_unflushed();
+    assert_true(spaces_are(3, 2));
+
+    reports(NOT_FOUND, "", call("remove", "{'bucket':'test','key':'x/','flush':false}"));
+    assert_true(spaces_are(3, 3));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -203,6 +256,8 @@ int main(void)
         TEST(wrong_sources_and_options_are_refused),
         TEST(folders_are_synced_in_both_directions),
         TEST(conflicts_are_reported_and_a_turn_can_stop_the_call),
+        TEST(unflushed_writes_share_one_opening_of_the_space),
+        TEST(a_held_space_is_given_up_for_other_writers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,7 @@ static struct {
     struct client_space space;
     struct space_need paid; /* last */
     unsigned payments, progress, notices[2];
+    unsigned opened, closed; /* spaces */
     uint32_t nodes;
     int turn_rc;
     void (*on_turn)(void);
@@ -40,6 +41,7 @@ INSTEAD(int, client_space_open,
         (struct dsdn * a, const struct client_space_options *options, struct client_space **space, ERROR))
 {
     (void)a, (void)why;
+    w.opened++;
     w.space.options = *options;
     *space = &w.space;
     return DSDN_OK;
@@ -47,7 +49,7 @@ INSTEAD(int, client_space_open,
 
 INSTEAD(void, client_space_close, (struct client_space * s))
 {
-    (void)s;
+    w.closed += s != NULL;
 }
 
 INSTEAD(int, client_space_wait, (struct client_space * s, ERROR))
