@@ -1,5 +1,5 @@
 /* buckets.c: the operations on buckets.  Each opens the handle's space and closes it again, so other processes can write in between.
- * The handle keeps what it has read of the journal, and the space itself during a series of writes (held.h). */
+ * The handle keeps what it has read of the journal, its sessions with nodes, and the space itself during a series of writes (held.h). */
 #include "sdks/c/visit.h"
 
 #include "client/buckets/bucket_history.h"
@@ -9,6 +9,7 @@
 #include "client/buckets/space_writers.h"
 #include "client/deploy/store.h"
 #include "roles/storage/chunk.h"
+#include "sinks/transfer/kept_sessions.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -54,8 +55,30 @@ static void on_progress(void *self, uint64_t done, uint64_t total)
     agent_progress(((struct visit *)self)->space->client, &(struct dsdn_progress){.done = done, .total = total, .text = ""});
 }
 
+/* NULL for a write, which would give up on a node that has forgotten its session. */
+static struct dsdn_client *reading_client(const struct visit *v)
+{
+    return v->space && !v->space->options.writes ? v->space->client->transfers.client : NULL;
+}
+
+static void resume_sessions(const struct visit *v)
+{
+    struct dsdn_sdk *sdk = v->call->sdk;
+    if (!reading_client(v)) return;
+    kept_sessions_give(sdk->sessions, reading_client(v), clock_ticks());
+    sdk->sessions = NULL;
+}
+
+static void keep_sessions(const struct visit *v)
+{
+    struct dsdn_sdk *sdk = v->call->sdk;
+    if (!reading_client(v)) return;
+    kept_sessions_free(sdk->sessions);
+    sdk->sessions = kept_sessions_take(reading_client(v));
+}
+
 /* It does what an opening would. */
-static int resume(struct client_space *space, struct dsdn_error *error)
+static int resume_space(struct client_space *space, struct dsdn_error *error)
 {
     const int rc = client_space_turn(space, error);
     return rc ? rc : client_space_flush_gateway(space, error);
@@ -71,8 +94,9 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
                                              .with_deleted = o->operation == SDK_UNDELETE || o->operation == SDK_RESTORE};
     if (!call->sdk->journal) call->sdk->journal = kept_journal_new(); /* without one, reads are only slower */
     v->space = held_space_take(&call->sdk->held, o);
-    int rc = v->space ? resume(v->space, error) : client_space_open_kept(client, &how, call->sdk->journal, &v->space, error);
+    int rc = v->space ? resume_space(v->space, error) : client_space_open_kept(client, &how, call->sdk->journal, &v->space, error);
     if (rc) return rc;
+    resume_sessions(v);
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,
                                   .home = client->options.home,
@@ -95,6 +119,7 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
 int sdk_visit_close(struct visit *v, int rc)
 {
     folder_release(&v->place);
+    keep_sessions(v);
     if (!rc && v->may_stay_open)
         held_space_keep(&v->call->sdk->held, v->space);
     else

@@ -8,6 +8,7 @@
 #include "client/key_backup.h"
 #include "client/money/rent.h"
 #include "sinks/buckets/reader.h"
+#include "sinks/transfer/kept_sessions.h"
 
 #include <errno.h>
 #include <openssl/crypto.h>
@@ -136,6 +137,7 @@ static void *serve(void *self)
     sdk_local_forget_all(sdk);
     sdk_output_forget_all(sdk);
     kept_journal_free(sdk->journal);
+    kept_sessions_free(sdk->sessions);
     dsdn_close(sdk->client);
     free(sdk->gateway);
     return NULL;

@@ -2,6 +2,7 @@
 #include "tests/support/transfer_rig.h"
 
 #include "sinks/transfer/exchange.h"
+#include "sinks/transfer/kept_sessions.h"
 
 /* ---- patience ---- */
 
@@ -111,6 +112,30 @@ static void the_seventeenth_client_of_a_key_waits_for_a_session(void **state)
         fetch_from(1);
         assert_int_equal(finish(), i < 17 ? 0 : DSDN_SESSION_PROVE_MS + 500);
         expect_bytes(0, 100);
+    }
+}
+
+static void hand_sessions_on(uint8_t seed)
+{
+    struct kept_sessions *kept = kept_sessions_take(w.client);
+    dsdn_client_free(w.client);
+    w.client = dsdn_client_new(
+        &(struct dsdn_client_options){.genesis = genesis, .key = &w.key, .seed = (const uint8_t[32]){seed}});
+    memset(&w.out, 0, sizeof w.out);
+    kept_sessions_give(kept, w.client, w.now_ms);
+}
+
+/* Each client stands for one call of an SDK. */
+static void clients_that_hand_on_their_sessions_greet_once_a_minute(void **)
+{
+    begin(100);
+    for (uint8_t i = 1; i <= 40; i++) {
+        if (i == 40) w.now_ms += 61000;
+        hand_sessions_on(i);
+        fetch_from(1);
+        assert_int_equal(finish(), 0);
+        expect_bytes(0, 100);
+        assert_int_equal(w.nodes[0].asked[DSDN_ASK_HELLO], i < 40 ? 1 : 2);
     }
 }
 
@@ -728,6 +753,7 @@ int main(void)
         cmocka_unit_test(a_busy_node_is_asked_when_it_says_for_a_minute),
         cmocka_unit_test(a_busy_handshake_is_repeated_unless_other_nodes_will_do),
         cmocka_unit_test(the_seventeenth_client_of_a_key_waits_for_a_session),
+        cmocka_unit_test(clients_that_hand_on_their_sessions_greet_once_a_minute),
         cmocka_unit_test(a_good_answer_gives_a_busy_node_another_minute),
         cmocka_unit_test(busy_halves_the_window_once_for_what_was_under_way),
         cmocka_unit_test(requests_that_are_lost_together_count_as_one_failure),

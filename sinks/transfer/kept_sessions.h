@@ -1,0 +1,26 @@
+/* kept_sessions.h: hands the sessions of one transfer client to the next, in a process that makes many.
+ *
+ * A node grants a key only 16 sessions in ten seconds (session.h), so clients that each begin their own soon
+ * wait.  A session belongs to no connection, and goes on with its next number.  If the node has forgotten it,
+ * the client greets it again.
+ *
+ * Sessions are moved, and never copied, because two clients must not number the requests of one. */
+#ifndef DSDN_SINKS_TRANSFER_KEPT_SESSIONS_H
+#define DSDN_SINKS_TRANSFER_KEPT_SESSIONS_H
+
+#include <stdint.h>
+
+struct dsdn_client;
+struct kept_sessions;
+
+/* Takes the sessions of a client that is about to be freed.  NULL: there is no memory. */
+struct kept_sessions *kept_sessions_take(struct dsdn_client *from);
+
+/* Gives them to a client with the same key, network and clock, and frees `kept`, which may be NULL.  Old
+ * sessions are dropped, and so is that of a node which the client has greeted already. */
+void kept_sessions_give(struct kept_sessions *kept, struct dsdn_client *to, uint64_t now_ms);
+
+/* Accepts NULL. */
+void kept_sessions_free(struct kept_sessions *kept);
+
+#endif
