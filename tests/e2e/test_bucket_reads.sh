@@ -35,6 +35,20 @@ if chown 1 "$DSDN_HOME/buckets/0.lock" 2>/dev/null; then
 fi
 is_emptied_by_a_read || fail "the journal stays"
 
+# A connection keeps its sessions.  The space is new, because a node keeps only 16 for a key.
+sessions() {
+    local file
+    for file in "$DSDN_DEV"/node-*/http; do fetch "$(<"$file")/metrics"; done | awk '$1 == "dsdn_served_peers" { sum += $2 } END { print sum }'
+}
+succeeds dsdn sync files/ dsdn://other --space 1
+rm -r "$DSDN_HOME/buckets/1"
+before=$(sessions)
+succeeds python3 -c 'import dsdn
+with dsdn.connect(space=1) as net:
+    for i in range(1, 31): assert net.get("other", str(i)) == b"%d\n" % i'
+added=$(($(sessions) - before))
+((added >= 1 && added < 15)) || fail "30 reads of one connection began $added sessions with nodes"
+
 python3 - <<'END' || fail "reads beside writers"
 import concurrent.futures, logging, pathlib, subprocess, dsdn
 
