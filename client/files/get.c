@@ -10,6 +10,7 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/download.h"
+#include "sinks/transfer/kept_sessions.h"
 #include "sinks/transfer/search.h"
 #include "sinks/transfer/stripe.h"
 
@@ -23,6 +24,7 @@ struct getting {
     struct dsdn *agent;
     const struct dsdn_get_options *options; /* NULL: only the manifest is wanted */
     struct dsdn_download *download;
+    struct kept_sessions **sessions; /* NULL: they end with the download */
     uint8_t owner[32], object[32];
     dsdn_transfer_id transfer; /* the last one that was started ... */
     uint32_t fetching;         /* ... and how many have not ended */
@@ -235,6 +237,7 @@ static int run(struct getting *g, struct dsdn_error *error)
     enum dsdn_download_next next = DSDN_DOWNLOAD_WORK;
     uint64_t timeout_s = g->agent->timeout_ms / 1000;
     int rc = agent_open_transfers(g->agent, error);
+    if (!rc && g->sessions) kept_sessions_give(g->sessions, g->agent->transfers.client, clock_ticks());
     if (!g->options && timeout_s > MANIFEST_S) timeout_s = MANIFEST_S;
     g->heard_ms = clock_ticks();
     g->told = false;
@@ -310,6 +313,7 @@ static int download(struct getting *g, const char *file, const uint8_t *owner, s
     if (!rc) rc = run(g, error);
     if (!rc) describe(g, info);
     if (!rc) client_warn_of_output(g->agent, dsdn_download_path(g->download), dsdn_download_warnings(g->download));
+    if (g->sessions && g->agent->transfers.client) kept_sessions_take(g->sessions, g->agent->transfers.client);
     agent_close_transfers(g->agent);
     dsdn_download_free(g->download);
     return agent_end_light(g->agent, rc, error);
@@ -317,11 +321,17 @@ static int download(struct getting *g, const char *file, const uint8_t *owner, s
 
 int dsdn_get_file(struct dsdn *client, const struct dsdn_get_options *options, struct dsdn_file_info *info, struct dsdn_error *error)
 {
+    return client_get_file(client, options, NULL, info, error);
+}
+
+int client_get_file(struct dsdn *client, const struct dsdn_get_options *options, struct kept_sessions **sessions, struct dsdn_file_info *info,
+                    struct dsdn_error *error)
+{
     struct dsdn_get_options o;
     int rc = client_copy_in(&o, sizeof o, options, error);
     if (rc) return rc;
     if (!o.path == !o.write) return dsdn_fail(error, DSDN_E_USAGE, "a download needs either a path or a write callback");
-    return download(&(struct getting){.agent = client, .options = &o}, o.file, o.owner, info, error);
+    return download(&(struct getting){.agent = client, .options = &o, .sessions = sessions}, o.file, o.owner, info, error);
 }
 
 int dsdn_stat_file(struct dsdn *client, const char *file, const uint8_t *owner, struct dsdn_file_info *info, struct dsdn_error *error)

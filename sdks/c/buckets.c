@@ -61,22 +61,6 @@ static struct dsdn_client *reading_client(const struct visit *v)
     return v->space && !v->space->options.writes ? v->space->client->transfers.client : NULL;
 }
 
-static void resume_sessions(const struct visit *v)
-{
-    struct dsdn_sdk *sdk = v->call->sdk;
-    if (!reading_client(v)) return;
-    kept_sessions_give(sdk->sessions, reading_client(v), clock_ticks());
-    sdk->sessions = NULL;
-}
-
-static void keep_sessions(const struct visit *v)
-{
-    struct dsdn_sdk *sdk = v->call->sdk;
-    if (!reading_client(v)) return;
-    kept_sessions_free(sdk->sessions);
-    sdk->sessions = kept_sessions_take(reading_client(v));
-}
-
 /* It does what an opening would. */
 static int resume_space(struct client_space *space, struct dsdn_error *error)
 {
@@ -96,7 +80,7 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
     v->space = held_space_take(&call->sdk->held, o);
     int rc = v->space ? resume_space(v->space, error) : client_space_open_kept(client, &how, call->sdk->journal, &v->space, error);
     if (rc) return rc;
-    resume_sessions(v);
+    if (reading_client(v)) kept_sessions_give(&call->sdk->space_sessions, reading_client(v), clock_ticks());
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,
                                   .home = client->options.home,
@@ -119,7 +103,7 @@ int sdk_visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *cli
 int sdk_visit_close(struct visit *v, int rc)
 {
     folder_release(&v->place);
-    keep_sessions(v);
+    if (reading_client(v)) kept_sessions_take(&v->call->sdk->space_sessions, reading_client(v));
     if (!rc && v->may_stay_open)
         held_space_keep(&v->call->sdk->held, v->space);
     else

@@ -2,6 +2,7 @@
 #include "sdks/c/private.h"
 
 #include "client/buckets/outdated.h"
+#include "client/files/get.h"
 #include "client/files/lock.h"
 #include "client/files/names.h"
 #include "client/local.h"
@@ -99,7 +100,7 @@ int sdk_download(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_er
                                          .len = o->length};
     sdk_stage(call, "downloading", 0, 99);
     int rc = sdk_owner(call, client, owner, error);
-    if (!rc) rc = dsdn_get_file(client, &get, &info, error);
+    if (!rc) rc = client_get_file(client, &get, &call->sdk->file_sessions, &info, error);
     if (rc) {
         dsdn_buffer_free(&memory);
         return rc;

@@ -137,7 +137,8 @@ static void *serve(void *self)
     sdk_local_forget_all(sdk);
     sdk_output_forget_all(sdk);
     kept_journal_free(sdk->journal);
-    kept_sessions_free(sdk->sessions);
+    kept_sessions_free(sdk->space_sessions);
+    kept_sessions_free(sdk->file_sessions);
     dsdn_close(sdk->client);
     free(sdk->gateway);
     return NULL;

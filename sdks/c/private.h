@@ -32,7 +32,7 @@ struct dsdn_sdk {
     uint32_t space;
     struct kept_journal *journal; /* of that space; NULL until a call has opened it */
     struct held_space held;
-    struct kept_sessions *sessions; /* of the last call that has read that space; NULL: none */
+    struct kept_sessions *space_sessions, *file_sessions; /* of the last read of a bucket, and of a single file */
     uint64_t rent_warning_ms; /* when the rent is checked next */
     struct dsdn_error row_lost; /* during the current call, whose result is then void */
     char *gateway; /* NULL: the default */

@@ -25,16 +25,18 @@ static void move_session(struct peer *from, struct peer *to)
     dsdn_session_end(&from->session);
 }
 
-struct kept_sessions *kept_sessions_take(struct dsdn_client *from)
+void kept_sessions_take(struct kept_sessions **place, struct dsdn_client *from)
 {
-    struct kept_sessions *kept = calloc(1, sizeof *kept + from->peer_cnt * sizeof *kept->peers);
-    if (!kept) return NULL;
+    kept_sessions_free(*place);
+    struct kept_sessions *kept = *place = calloc(1, sizeof *kept + from->peer_cnt * sizeof *kept->peers);
+    if (!kept) return;
     memcpy(kept->key, from->key->public_key, sizeof kept->key);
     kept->has_vouched = from->has_vouched;
-    for (uint32_t i = 0; i < from->peer_cnt; i++)
-        if (from->peers[i].session.state == DSDN_SESSION_READY)
-            move_session(&from->peers[i], &kept->peers[kept->cnt++]);
-    return kept;
+    for (uint32_t i = 0; i < from->peer_cnt; i++) {
+        if (from->peers[i].session.state != DSDN_SESSION_READY) continue;
+        move_session(&from->peers[i], &kept->peers[kept->cnt++]);
+        dsdn_client_forget(from, i);
+    }
 }
 
 static void give(struct kept_sessions *kept, struct dsdn_client *to, uint64_t now_ms)
@@ -48,10 +50,11 @@ static void give(struct kept_sessions *kept, struct dsdn_client *to, uint64_t no
     }
 }
 
-void kept_sessions_give(struct kept_sessions *kept, struct dsdn_client *to, uint64_t now_ms)
+void kept_sessions_give(struct kept_sessions **place, struct dsdn_client *to, uint64_t now_ms)
 {
-    if (kept && dsdn_equal32(kept->key, to->key->public_key)) give(kept, to, now_ms);
-    kept_sessions_free(kept);
+    if (*place && dsdn_equal32((*place)->key, to->key->public_key)) give(*place, to, now_ms);
+    kept_sessions_free(*place);
+    *place = NULL;
 }
 
 void kept_sessions_free(struct kept_sessions *kept)

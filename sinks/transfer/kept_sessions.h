@@ -13,12 +13,14 @@
 struct dsdn_client;
 struct kept_sessions;
 
-/* Takes the sessions of a client that is about to be freed.  NULL: there is no memory. */
-struct kept_sessions *kept_sessions_take(struct dsdn_client *from);
+/* `*place` is NULL while nothing is kept. */
 
-/* Gives them to a client with the same key, network and clock, and frees `kept`, which may be NULL.  Old
- * sessions are dropped, and so is that of a node which the client has greeted already. */
-void kept_sessions_give(struct kept_sessions *kept, struct dsdn_client *to, uint64_t now_ms);
+/* Replaces what is kept with the sessions of a client that is about to be freed. */
+void kept_sessions_take(struct kept_sessions **place, struct dsdn_client *from);
+
+/* Empties the place into a client with the same network and clock.  It drops sessions that are old or of
+ * another key, and that of a node which the client has greeted already. */
+void kept_sessions_give(struct kept_sessions **place, struct dsdn_client *to, uint64_t now_ms);
 
 /* Accepts NULL. */
 void kept_sessions_free(struct kept_sessions *kept);

@@ -35,19 +35,25 @@ if chown 1 "$DSDN_HOME/buckets/0.lock" 2>/dev/null; then
 fi
 is_emptied_by_a_read || fail "the journal stays"
 
-# A connection keeps its sessions.  The space is new, because a node keeps only 16 for a key.
+# A connection keeps its sessions.  Both keys have hardly been used, because a node counts only 16 for a key.
 sessions() {
     local file
     for file in "$DSDN_DEV"/node-*/http; do fetch "$(<"$file")/metrics"; done | awk '$1 == "dsdn_served_peers" { sum += $2 } END { print sum }'
 }
+reads_share_sessions() { # CALL
+    local before added
+    before=$(sessions)
+    succeeds python3 -c "import dsdn
+with dsdn.connect(space=1) as net:
+    for _ in range(30): assert net.$1 == b'7\\n'"
+    added=$(($(sessions) - before))
+    ((added >= 1 && added < 15)) || fail "30 calls of $1 began $added sessions with nodes"
+}
 succeeds dsdn sync files/ dsdn://other --space 1
 rm -r "$DSDN_HOME/buckets/1"
-before=$(sessions)
-succeeds python3 -c 'import dsdn
-with dsdn.connect(space=1) as net:
-    for i in range(1, 31): assert net.get("other", str(i)) == b"%d\n" % i'
-added=$(($(sessions) - before))
-((added >= 1 && added < 15)) || fail "30 reads of one connection began $added sessions with nodes"
+reads_share_sessions 'get("other", "7")'
+succeeds dsdn upload files/7
+reads_share_sessions 'download("7")'
 
 python3 - <<'END' || fail "reads beside writers"
 import concurrent.futures, logging, pathlib, subprocess, dsdn
@@ -70,7 +76,7 @@ with dsdn.connect() as reader, dsdn.connect() as writer, concurrent.futures.Thre
         assert reader.get("files", "50") == b"50\n"
 END
 
-python3 - "$patience" <<'END' || fail "commands beside a series of writes"
+python3 -W ignore::DeprecationWarning - "$patience" <<'END' || fail "commands beside a series of writes"
 import itertools, logging, os, subprocess, sys, dsdn
 
 logging.disable()

@@ -1,4 +1,4 @@
-/* link: dsdn_sdk_objects --wrap=dsdn_put_file --wrap=dsdn_get_file --wrap=dsdn_delete_file
+/* link: dsdn_sdk_objects --wrap=dsdn_put_file --wrap=client_get_file --wrap=dsdn_delete_file
  --wrap=dsdn_get_status --wrap=dsdn_submit_events --wrap=client_run_on_terms --wrap=dsdn_get_result
  --wrap=dsdn_free_result --wrap=deploy_find --wrap=deploy_project --wrap=deploy_list --wrap=deploy_describe
  --wrap=dsdn_open --wrap=dev_default_home --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep
@@ -11,6 +11,7 @@
 #include "tests/support/client_rig.h"
 
 #include "client/deploy/deploy.h"
+#include "client/files/get.h"
 #include "client/work/job.h"
 #include "client/work/privacy.h"
 #include "client/dev/dev.h"
@@ -43,8 +44,9 @@ INSTEAD(int, dsdn_put_file, (struct dsdn * a, const struct dsdn_put_options *o, 
     return o->read ? o->read(o->self, 1, mock.bytes, 3) : mock.rc;
 }
 
-INSTEAD(int, dsdn_get_file,
-        (struct dsdn * a, const struct dsdn_get_options *o, struct dsdn_file_info *info, ERROR))
+INSTEAD(int, client_get_file,
+        (struct dsdn * a, const struct dsdn_get_options *o, struct kept_sessions **,
+         struct dsdn_file_info *info, ERROR))
 {
     (void)a, (void)why;
     mock.get = *o;

@@ -117,12 +117,13 @@ static void the_seventeenth_client_of_a_key_waits_for_a_session(void **state)
 
 static void hand_sessions_on(uint8_t seed)
 {
-    struct kept_sessions *kept = kept_sessions_take(w.client);
+    struct kept_sessions *kept = NULL;
+    kept_sessions_take(&kept, w.client);
     dsdn_client_free(w.client);
     w.client = dsdn_client_new(
         &(struct dsdn_client_options){.genesis = genesis, .key = &w.key, .seed = (const uint8_t[32]){seed}});
     memset(&w.out, 0, sizeof w.out);
-    kept_sessions_give(kept, w.client, w.now_ms);
+    kept_sessions_give(&kept, w.client, w.now_ms);
 }
 
 /* Each client stands for one call of an SDK. */
