@@ -164,10 +164,19 @@ static bool start_thread(struct dsdn_sdk *sdk)
     return started;
 }
 
+static bool watches_forks;
+
+static void watch_forks(void)
+{
+    watches_forks = pthread_atfork(held_space_before_fork, held_space_in_parent, held_space_in_child) == 0;
+}
+
 dsdn_sdk *dsdn_sdk_new(void)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_condattr_t monotonic;
-    struct dsdn_sdk *sdk = calloc(1, sizeof *sdk);
+    pthread_once(&once, watch_forks);
+    struct dsdn_sdk *sdk = watches_forks ? calloc(1, sizeof *sdk) : NULL;
     if (!sdk) return NULL;
     sdk->process = getpid();
     sdk->users = 1;

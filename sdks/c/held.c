@@ -4,7 +4,6 @@
 #include "net/clock.h"
 
 #include <assert.h>
-#include <pthread.h>
 #include <stdatomic.h>
 
 enum {
@@ -17,26 +16,20 @@ enum {
 
 /* Each side first counts itself and then looks at the other, so no space is held during a fork. */
 static atomic_uint held_cnt, fork_cnt;
-static bool watches_forks;
 
-static void before_fork(void)
+void held_space_before_fork(void)
 {
     for (fork_cnt++; held_cnt;) clock_sleep(1);
 }
 
-static void in_parent(void)
+void held_space_in_parent(void)
 {
     fork_cnt--;
 }
 
-static void in_child(void)
+void held_space_in_child(void)
 {
     fork_cnt = held_cnt = 0;
-}
-
-static void watch_forks(void)
-{
-    watches_forks = pthread_atfork(before_fork, in_parent, in_child) == 0;
 }
 
 /* ---- the space ---- */
@@ -76,12 +69,10 @@ struct client_space *held_space_take(struct held_space *held, const struct sdk_o
 
 void held_space_keep(struct held_space *held, struct client_space *space)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     assert(!held->space && space->options.writes);
-    pthread_once(&once, watch_forks);
     held->space = space;
     held->used_ms = clock_ticks();
     if (!held->opened_ms) held->opened_ms = held->used_ms;
     held_cnt++;
-    if (fork_cnt || !watches_forks) held_space_close(held);
+    if (fork_cnt) held_space_close(held);
 }

@@ -11,7 +11,7 @@
  * - every few seconds, for long enough that a waiting process gets the lock;
  * - before a fork, because the child would keep the lock for as long as it lives.
  *
- * Only the handle's thread calls these. */
+ * Only its handle's thread uses a held space. */
 #ifndef DSDN_SDKS_C_HELD_H
 #define DSDN_SDKS_C_HELD_H
 
@@ -35,5 +35,10 @@ void held_space_keep(struct held_space *held, struct client_space *space);
 void held_space_close(struct held_space *held);
 /* Closes it if that is due.  Call this several times a second. */
 void held_space_expire(struct held_space *held);
+
+/* The handlers of a fork.  The first waits until each handle's thread has closed its space. */
+void held_space_before_fork(void);
+void held_space_in_parent(void);
+void held_space_in_child(void);
 
 #endif
