@@ -6,7 +6,7 @@
  --wrap=agent_open_transfers_as --wrap=dsdn_client_due --wrap=workers_new --wrap=workers_done
  --wrap=remote_open --wrap=remote_applied --wrap=remote_turn --wrap=remote_status --wrap=remote_quote
  --wrap=client_rent_outlook
- --wrap=remote_calls --wrap=remote_withdraw --wrap=space_open --wrap=space_step --wrap=space_serial
+ --wrap=remote_calls --wrap=remote_withdraw --wrap=space_open_kept --wrap=space_step --wrap=space_serial
  --wrap=space_status --wrap=space_list --wrap=space_reached --wrap=space_visit --wrap=bucket_settings
  --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
@@ -24,6 +24,7 @@
 #include "client/buckets/bucket_report.h"
 #include "client/buckets/space_quote.h"
 #include "net/waker.h"
+#include "sinks/buckets/reader.h"
 #include "sinks/buckets/seal.h"
 #include "sinks/buckets/survey_places.h"
 
@@ -203,9 +204,10 @@ INSTEAD(int, space_check_features, (const struct space *s, const struct bucket_s
     return settings->features.erasure.data ? dsdn_fail(why, DSDN_E_USAGE, "no erasure coding") : DSDN_OK;
 }
 
-INSTEAD(int, space_open, (const struct space_options *o, struct space **s, ERROR))
+INSTEAD(int, space_open_kept,
+        (const struct space_options *o, struct kept_journal *kept, struct space **s, ERROR))
 {
-    (void)s, (void)why;
+    (void)kept, (void)s, (void)why;
     t.options = *o;
     return DSDN_OK;
 }
