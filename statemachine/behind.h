@@ -1,7 +1,7 @@
 /* behind.h: a follower (follow.h) whose caller knows that it is far behind the primary.
  *
  * Most checkpoints of such a follower would be deleted within seconds, and their bytes would grow with the
- * square of the log.  So it skips them until the log has grown by four times the state, except those with
+ * square of the log.  So it skips them until the log has grown by eight times the state, except those with
  * a declared root that will be the newest at the head.  It still computes every declared root that it would
  * have, so that they are compared as ever.
  *

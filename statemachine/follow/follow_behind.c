@@ -8,7 +8,7 @@
 #include <assert.h>
 
 enum {
-    GROWTH = 4,         /* times the size of a checkpoint, by which the log grows before the next */
+    GROWTH = 8,         /* times the size of a checkpoint, by which the log grows before the next */
     CHEAP_SHARE = 64,   /* of checkpoint_small: a checkpoint up to that size is never skipped */
     INTERVALS_KEPT = 5, /* of attest_every, for which a settled root is remembered: validators may be late */
 };
