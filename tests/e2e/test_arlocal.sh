@@ -43,12 +43,13 @@ refuses 1 "is a folder" "${import[@]}" "$(ar site)"
 ends 0 dsdn arweave import "$(ar large)" picture --server "$arlocal" --json
 details ".files[0] | .verified and .owner == \"$(text wallet ids.json)\" and .tags[1].value == \"Large\""
 stored picture large
-ends 0 "${import[@]}" "$(ar site)" dsdn://from/site
+refuses 6 "it has format 1" "${import[@]}" "$(ar site)" dsdn://partial/site
+ends 0 "${import[@]}" "$(ar site)" dsdn://from/site --unverified
 stored "dsdn://from/site/a/é b.png" large
 stored dsdn://from/site/old <(printf 'format one')
 stored dsdn://from/site/solana <(printf 'item solana')
-ends 0 "${import[@]}" "$(ar site)" dsdn://from/site --full
-says "6 unchanged" err
+refuses 6 '"site/old" exists already' "${import[@]}" "$(ar site)" dsdn://from/site --full --unverified # only a verified file has its ID
+says "5 unchanged" err
 refuses 2 "--force replaces it" "${import[@]}" "$(ar page)" dsdn://from/site/old
 ends 0 "${import[@]}" "$(ar site)" dsdn://from/site/old --force --raw
 ends 0 dsdn get dsdn://from/site/old -o -
