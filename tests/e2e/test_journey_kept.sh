@@ -59,7 +59,7 @@ echo "== a new secret"
 configure
 echo shipped >app/notes.json
 must dsdn secret set app TOKEN=first-token
-must dsdn deploy app --yes
+must dsdn deploy app --yes --on any # the network recommends nobody
 inside 'mkdir uploads; echo photo >uploads/1.jpg; echo written >notes.json; echo rows >/tmp/app.db; echo 7 >app.pid'
 must dsdn service status app
 tells ": /app/notes.json, /app/settings.ini, /app/uploads/1.jpg, /tmp/app.db"
