@@ -19,6 +19,7 @@ for folder in bin lib lib64; do ln -s usr/$folder host/$folder; done
 mapfile -t programs < <(type -P bash chmod chown mkdir mknod qemu-system-x86_64 timeout unshare mount)
 add "${programs[@]}" /lib/systemd/systemd "$bin/machine"
 [ ! -e /lib/systemd/systemd-executor ] || add /lib/systemd/systemd-executor
+cp /etc/ld.so.cache host/etc # the compiler may keep its libraries in a folder of its own
 cp /usr/share/qemu/{linuxboot_dma,kvmvapic}.bin host/usr/share/qemu
 cp "$bin"/{machine,dsdn-guest} small programs tree/workload "$tests_folder/e2e/microvm/host.sh" host/test
 cp -r tree host/test/programs.extracted
