@@ -5,6 +5,7 @@
 #include "client/files/get.h"
 #include "client/files/lock.h"
 #include "client/files/names.h"
+#include "client/light.h"
 #include "client/local.h"
 #include "log/source.h"
 #include "views/address.h"
@@ -108,8 +109,8 @@ int sdk_download(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_er
     sdk_give(call, "data", memory.bytes, memory.len, memory.bytes);
     client_describe_file(&call->json, &info);
     if (client_names_is_id(o->name, info.object)) return DSDN_OK;
-    rc = agent_begin(client, AGENT_READS, error);
-    return rc ? rc : agent_end(client, client_outdated_check(client, owner, error));
+    rc = agent_begin_light(client, AGENT_READS, error);
+    return rc ? rc : agent_end_light(client, client_outdated_check(client, owner, error), error);
 }
 
 /* ---- list, remove and status ---- */
