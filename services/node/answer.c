@@ -196,7 +196,7 @@ static void on_collect(void *self, struct dsdn_request *r)
 #define GROUP(name) " " name ":" SHAPE_FIGURES
 #define STATUS \
     PAGE_JSON("Ready&{node:hex genesis:hex " SHAPE_PEERS GROUP("log") GROUP("host") GROUP("chunks") GROUP("disk") GROUP("scrub") \
-              GROUP("reads") GROUP("shed") GROUP("served") GROUP("pay") GROUP("compute") GROUP("worker") GROUP("bids") GROUP("said") \
+              GROUP("reads") GROUP("tails") GROUP("shed") GROUP("served") GROUP("pay") GROUP("compute") GROUP("worker") GROUP("bids") GROUP("said") \
               GROUP("images") " denied:{entries:integer replicas:integer erased:integer shared:integer warning:string?}? " \
               "barred_until_ms:integer not_bidding:{code:string message:string}|null services:[object]?}")
 #define ERRORS PAGE_JSON("[{chunk:hex code:string message:string tries:integer next_try_ms:integer}]")

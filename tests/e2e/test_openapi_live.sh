@@ -44,7 +44,8 @@ money "$node" "$validator"
 fits gateway "$gateway" --bilingual "${requests[@]}" "${delegator[@]}" "GET /receipt/$receipt 200" "GET /lease/$user 200" \
     "GET /explorer/head 200" "GET /explorer/accounts 501" "GET /object/$zero 404" "GET /object/x 400" "GET /nothing 404" \
     "POST /health 405" "POST /claims 400" "POST /challenges 400" "GET /chain/nothing/$zero 404" "GET /delegator/x/rewards 400"
-basic=("GET /receipt/$zero/optimistic 4.." "GET /nonce/$zero 200" "GET /snapshots/999999 404" "GET /dashboard/state 200" "GET /explorer/head 200")
+basic=("GET /receipt/$zero/optimistic 4.." "GET /nonce/$zero 200" "GET /reference/$zero/$zero 404"
+    "GET /snapshots/999999 404" "GET /dashboard/state 200" "GET /explorer/head 200")
 fits coordinator "$coordinator" "${basic[@]}" "${delegator[@]}" "GET /node/$node/health 200" "GET /faucet/$(dsdn key new.key) 200" "POST /bundles 400"
 fits node "$(<dev/node-4/http)" "POST /scrub 200" "POST /collect 200" "POST /errors/retry 200"
 fits validator "http://127.0.0.1:$(number http dev/validator-1.out)"
