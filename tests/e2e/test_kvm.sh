@@ -11,7 +11,10 @@ packaging=$tests_folder/../packaging units=host/etc/systemd/system
 
 add() { # PROGRAM...: copies them and their libraries to where they are here
     local file
-    for file in "$@" $(ldd "$@" 2>/dev/null | grep -o '/[^ :]* ' | sort -u); do install -D "$file" "host$file"; done
+    for file in "$@" $(ldd "$@" 2>/dev/null | grep -o '/[^ :]* ' | sort -u); do
+        install -D "$file" "host$file"
+        [[ $file != *.so* || $file = /@(usr/|)lib* ]] || cp "$file" host/usr/lib # a newer compiler has a folder of its own
+    done
 }
 
 mkdir -p host/{dev,proc,run,sys,tmp,var/tmp,test,etc/dsdn,usr/{bin,lib,lib64,share/qemu}} "$units/dsdn-node.service.d"
@@ -19,7 +22,6 @@ for folder in bin lib lib64; do ln -s usr/$folder host/$folder; done
 mapfile -t programs < <(type -P bash chmod chown mkdir mknod qemu-system-x86_64 timeout unshare mount)
 add "${programs[@]}" /lib/systemd/systemd "$bin/machine"
 [ ! -e /lib/systemd/systemd-executor ] || add /lib/systemd/systemd-executor
-cp /etc/ld.so.cache host/etc # the compiler may keep its libraries in a folder of its own
 cp /usr/share/qemu/{linuxboot_dma,kvmvapic}.bin host/usr/share/qemu
 cp "$bin"/{machine,dsdn-guest} small programs tree/workload "$tests_folder/e2e/microvm/host.sh" host/test
 cp -r tree host/test/programs.extracted
