@@ -50,6 +50,9 @@ stored dsdn://from/site/old <(printf 'format one')
 stored dsdn://from/site/solana <(printf 'item solana')
 refuses 6 '"site/old" exists already' "${import[@]}" "$(ar site)" dsdn://from/site --full --unverified # only a verified file has its ID
 says "5 unchanged" err
+ends 0 "${import[@]}" "$(ar site)" dsdn://from/site --unverified --force
+says "5 unchanged" err
+stored dsdn://from/site/old <(printf 'format one')
 refuses 2 "--force replaces it" "${import[@]}" "$(ar page)" dsdn://from/site/old
 ends 0 "${import[@]}" "$(ar site)" dsdn://from/site/old --force --raw
 ends 0 dsdn get dsdn://from/site/old -o -
