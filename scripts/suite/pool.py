@@ -86,12 +86,12 @@ class Running:
         return Result(self.job, status, output, seconds, children_cpu_seconds() - cpu_before)
 
 
-def run_jobs(jobs: Iterable[Job], width: int, report: Callable[[Result], None], stop: float) -> None:
-    """At the monotonic time `stop` it ends the running jobs.  They are not reported, and neither are those that have not started."""
+def run_jobs(jobs: Iterable[Job], width: int, report: Callable[[Result], None], stop: Callable[[], float]) -> None:
+    """At the monotonic time `stop()` it ends the running jobs.  They are not reported, and neither are those that have not started."""
     waiting = iter(jobs)
     running: list[Running] = []
     try:
-        while time.monotonic() < stop:
+        while time.monotonic() < stop():
             while len(running) < width and (job := next(waiting, None)):
                 running.append(Running(job))
             if not running:

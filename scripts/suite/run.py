@@ -139,7 +139,7 @@ class Run:
             return
         jobs = sorted(with_commands(jobs), key=lambda job: (not job.is_script and job.seconds < 60, -self.history.seconds(job)))
         doubtful: list[Result] = []
-        done, shown = 0, time.monotonic()
+        done, shown, last_stop = 0, time.monotonic(), self.stop
 
         def report(result: Result) -> None:
             nonlocal done, shown
@@ -147,6 +147,7 @@ class Run:
             self.show(result)
             if may_retry(result):
                 doubtful.append(result)
+                self.stop -= result.seconds  # the others leave it the time for its second try
             else:
                 self.count(result)
             done += 1
@@ -156,19 +157,21 @@ class Run:
 
         with self.stage(title):
             try:
-                run_jobs(jobs, WIDTH, report, self.stop)
-                self.retry(doubtful)
+                run_jobs(jobs, WIDTH, report, lambda: self.stop)
+                if done == len(jobs):
+                    self.stop = last_stop
+                self.retry(doubtful, last_stop)
             finally:
                 self.history.save()
 
-    def retry(self, failed: list[Result]) -> None:
+    def retry(self, failed: list[Result], stop: float) -> None:
         """Runs each script once more, alone.  After one has failed twice the run is lost, and the rest are not worth their time."""
         is_lost = False
         for first in failed:
             again: list[Result] = []
             if not is_lost:
                 print(f"running {first.job.name} once more, alone")
-                run_jobs([first.job], 1, again.append, self.stop)
+                run_jobs([first.job], 1, again.append, lambda: stop)
             for second in again:
                 self.show(second)
             if again and again[0].status == "Passed":

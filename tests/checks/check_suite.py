@@ -283,6 +283,13 @@ class Suite(unittest.TestCase):
         self.assertEqual(self.ran("scripts/test broken", 1), ["test_broken.sh"] * 2)
         self.assertNotIn("FLAKY", self.output)
 
+    def test_the_others_leave_a_script_the_time_for_that_try(self):
+        self.add("test_flaky.sh", "slow 30 plain -", f'[ "$(grep -c flaky "$TRACE")" = 2 ] || sleep 4; {FAILS_ONCE}')
+        self.add("test_endless", "slow 30 plain -", "sleep 600")
+        self.commit()
+        self.assertEqual(self.ran(".ci/run --since HEAD~ --slice 0 --deadline 0.25").count("test_flaky.sh"), 2)
+        self.assertRegex(self.output, "NOT CHECKED.*\\n +test_endless(.|\\n)*FLAKY: test_flaky.sh")
+
     def test_programs_and_sanitized_scripts_do_not(self):
         self.add("test_program", "slow 1 plain -", "exit 1")
         self.add("test_flaky.sh", "slow 1 all -", FAILS_ONCE)

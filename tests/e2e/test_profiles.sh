@@ -10,12 +10,10 @@ if [ -z "${PROFILE:-}" ]; then
     needs ip nft tc dnsmasq lab jq
     profiles=$("$1/dsdn-coordinator" profile | jq -r 'keys_unsorted[] | select(. != "devnet")')
     [[ $profiles == *pilot* ]] || fail "the table of profiles is: $profiles"
-    declare -A networks # they mostly wait for blocks, so they run side by side
+    # One at a time: a network needs half a core to keep up with its blocks, and a test may get no more beside others.
     for profile in $profiles; do
-        (set -o pipefail && PROFILE=$profile bash "$0" "$1" 2>&1 | sed -u "s/^/$profile: /") &
-        networks[$profile]=$!
+        (set -o pipefail && PROFILE=$profile bash "$0" "$1" 2>&1 | sed -u "s/^/$profile: /") || fail "the profile $profile"
     done
-    for profile in $profiles; do wait "${networks[$profile]}" || fail "the profile $profile"; done
     exit $failed
 fi
 is_closed=$("$1/dsdn-coordinator" profile "$PROFILE" | jq -r '.parameters.gate_pilot // empty')
