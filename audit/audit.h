@@ -32,7 +32,6 @@ int audit_prove(const struct audit_options *options, struct dsdn_error *error);
 int audit_diff(const struct audit_options *options, struct dsdn_error *error);
 int audit_bisect(const struct audit_options *options, struct dsdn_error *error);
 int audit_whatif(const struct audit_options *options, struct dsdn_error *error);
-int audit_exec(const struct audit_options *options, struct dsdn_error *error);
 
 int audit_generate(const struct audit_options *options, struct dsdn_error *error);
 int audit_import(const struct audit_options *options, struct dsdn_error *error);

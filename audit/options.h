@@ -41,6 +41,7 @@ struct audit_token {
     const char *url, *file;
 };
 
+struct audit_optional;
 struct audit_standing;
 
 /* All strings are borrowed.  Fields without a comment are the options of dsdn-replay with the same name. */
@@ -49,6 +50,7 @@ struct audit_options {
     FILE *err; /* warnings and notes */
 
     /* These may be NULL. */
+    const struct audit_optional *optional; /* without it, `reexecute` is refused */
     const volatile sig_atomic_t *stop; /* non-zero ends the function with INTERRUPTED, or ends `follow` */
     void (*progress)(void *self, const struct audit_step *step); /* NULL step: other output follows, or it ended */
     void (*problem)(void *self, const struct dsdn_error *found); /* called as soon as one is found */

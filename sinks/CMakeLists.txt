@@ -27,7 +27,7 @@ add_library(dsdn_sinks STATIC ${sources})
 target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                  PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB PkgConfig::UTF8PROC
                                          PkgConfig::ISAL PkgConfig::EXPAT)
-set_source_files_properties(files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UTF8PROC_INCLUDE_DIRS}")
+set_source_files_properties(files/name_key.c files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UTF8PROC_INCLUDE_DIRS}")
 set_source_files_properties(erasure/code.c gateway/gzip_cache.c s3/checksum.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
 set_source_files_properties(s3/xml_read.c PROPERTIES INCLUDE_DIRECTORIES "${EXPAT_INCLUDE_DIRS}")
 target_link_libraries(dsdn_exec PRIVATE dsdn_sinks)

@@ -2,6 +2,7 @@
 #include "apps/replay/commands.h"
 
 #include "audit/audit.h"
+#include "audit/optional.h"
 
 /* Runs a command that the audit library implements. */
 static int command_audit(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -16,12 +17,13 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         {COMMAND_PROVE, audit_prove}, {COMMAND_QUERY, audit_query}, {COMMAND_WHY, audit_why},
         {COMMAND_DIFF, audit_diff}, {COMMAND_RECORD, audit_record}, {COMMAND_DOCTOR, audit_doctor},
         {COMMAND_BISECT, audit_bisect}, {COMMAND_WHATIF, audit_whatif}, {COMMAND_OUTAGE, audit_outage},
-        {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
+        {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
         {COMMAND_STATEMENT, audit_statement}, {COMMAND_ANSWER, audit_answer}, {COMMAND_INVOICE, audit_invoice},
     };
     const struct options *options = self;
     (void)arguments;
     if (options->http) return exporter_run(options, error);
+    if (options->command == COMMAND_EXEC) return options->audit.optional->exec(&options->audit, error);
     for (size_t i = 0; i < sizeof functions / sizeof *functions; i++)
         if (functions[i].bit == options->command) return functions[i].run(&options->audit, error);
     return dsdn_fail(error, DSDN_E_USAGE, "unknown command");

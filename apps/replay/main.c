@@ -16,6 +16,7 @@
 #include "audit/derive/source.h"
 #include "phantom/node/derive.h"
 #include "phantom/views/register.h"
+#include "audit/tools/compute.h"
 #endif
 
 #include <errno.h>
@@ -301,6 +302,7 @@ int main(int argc, char **argv)
     input_add_derivation("dag:", phantom_derive_log);
 #endif
     options_command_line(argc, argv, command_line, sizeof command_line);
+    options.audit.optional = &audit_of_compute;
     options.audit.out = stdout;
     options.audit.err = stderr;
     int rc = cli_run(&cli, argc, argv, &options, &error);

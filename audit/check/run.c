@@ -187,7 +187,7 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
 void run_enter_span(struct run *run)
 {
     if (run->options->receipts && !run->receipts) run->receipts = receipts_begin(run->session.engine);
-    if (run->options->reexecute && !run->results) run->results = reexecution_new();
+    if (run->options->reexecute && !run->results) run->results = run->options->optional->results_new();
     const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
     run->done.events = run->done.bytes = run->done.signatures = 0;
     memset(run->done.event_id_sum, 0, 32);
@@ -215,7 +215,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     if (!rc && run->options->receipts && run->in_span)
         rc = run->receipts ? receipts_batch(run->receipts, p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for receipts");
     if (!rc && run->options->reexecute && run->in_span)
-        rc = run->results ? reexecution_batch(run->results, dsdn_engine_state(e), p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for results");
+        rc = run->results ? run->options->optional->results_note(run->results, dsdn_engine_state(e), p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for results");
     if (!rc && run->preconfirmed.cnt) rc = preconfirmed_batch(&run->preconfirmed, e, p, error);
     if (!rc && run->conditions.fingerprint && run->in_span) {
         rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
@@ -350,7 +350,7 @@ void run_prepare_plain(struct plain_run *p, const struct audit_options *options,
 void run_reset(struct run *run)
 {
     receipts_free(run->receipts);
-    reexecution_free(run->results);
+    if (run->results) run->options->optional->results_free(run->results);
     run->receipts = NULL;
     run->results = NULL;
     session_end(&run->session);

@@ -8,7 +8,7 @@
 #include "views/picture.h"
 #include "views/recovery.h"
 #include "audit/check/receipts.h"
-#include "audit/check/reexecute.h"
+#include "audit/optional.h"
 #include "audit/derive/session.h"
 #include "audit/saved/range.h"
 #include "audit/tell/subject.h"

@@ -91,6 +91,8 @@ static int check_options(const struct run *run, struct dsdn_error *error)
                          "--digest requires a log that was imported from a neutral bench file");
     if (o->receipts && !catalogue_has(run->input.catalogue, CATALOGUE_MONEY))
         return dsdn_fail(error, DSDN_E_USAGE, "--receipts requires a DSDN log");
+    if (o->reexecute && !o->optional)
+        return dsdn_fail(error, DSDN_E_USAGE, "--reexecute was left out of this build");
     if (o->reexecute && !catalogue_has(run->input.catalogue, CATALOGUE_COMPUTING))
         return dsdn_fail(error, DSDN_E_USAGE, "--reexecute requires a DSDN log");
     return report_roles(run, error);
@@ -300,7 +302,7 @@ static int conclude(struct run *run, int rc, struct dsdn_error *error)
     run->subject = subject_find(run);
     int status = run_decide(run, rc, error);
     if (!rc && run->results && (!v->log.code || dsdn_error_exit(v->log.code) == 6)) {
-        run->reexecuted.code = reexecution_run(run->results, run->options, &run->reexecuted);
+        run->reexecuted.code = run->options->optional->results_run(run->results, run->options, &run->reexecuted);
         status = run_decide(run, rc, error);
     }
     if (run->preconfirmed.cnt) {

@@ -114,7 +114,8 @@ static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
     const uint64_t from = run_base(run).next;
     if (run->results)
         add(out, "; re-execution reproduced %s",
-            COUNTED(reexecution_good(run->results), "workload result", "workload results"));
+            COUNTED(run->options->optional->results_good(run->results), "workload result",
+                    "workload results"));
     if (run->preconfirmed.cnt)
         add(out, "; %zu of %s kept", preconfirmed_count(&run->preconfirmed, PRECONFIRMED_KEPT),
             COUNTED(run->preconfirmed.cnt, "preconfirmation", "preconfirmations"));

@@ -421,7 +421,7 @@ void report_write(struct dsdn_text *t, const struct run *run, int rc, const stru
     if (run->cosigners_checked) cosigners_member(run->cosigners, t);
     if (run->hooks.json) run->hooks.json(run->hooks.self, t);
     if (run->receipts) receipts_json(run->receipts, t);
-    if (run->results) reexecution_json(run->results, t);
+    if (run->results) run->options->optional->results_json(run->results, t);
     if (run->preconfirmed.cnt) preconfirmed_member(t, &run->preconfirmed);
     dsdn_text_key(t, "seconds");
     dsdn_text_milli(t, ms);
@@ -619,7 +619,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     dsdn_text_format(t, "%-13s %llu\n", "events:", (unsigned long long)run->done.events);
     lines_rejected(t, run);
     if (run->receipts) receipts_lines(run->receipts, &text);
-    if (run->results) reexecution_lines(run->results, &text);
+    if (run->results) run->options->optional->results_lines(run->results, &text);
     if (run->plan.checks & DSDN_CHECK_SIGNATURES && run->input.catalogue->certified && !run->verdict.gaps.cnt)
         dsdn_text_format(t, "%-13s the %s of %s, and the stateless checks of %s\n", "verified:",
                          run->input.derived ? "order" : "certificates", COUNTED(audited_batches(&run->done), "batch", "batches"),

@@ -1,7 +1,7 @@
 /* exec.c: `dsdn-replay exec`: what the machine of workloads does with a module, step by step
  * (docs/formats/wasm.md).  For who writes modules, and for who wants to know why two results differ. */
 
-#include "audit/audit.h"
+#include "audit/tools/compute.h"
 #include "audit/decide/words.h"
 #include "audit/tools/exec_load.h"
 #include "log/text/number.h"

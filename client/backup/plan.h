@@ -5,9 +5,10 @@
 #ifndef DSDN_CLIENT_BACKUP_PLAN_H
 #define DSDN_CLIENT_BACKUP_PLAN_H
 
-#include "client/images/image.h"
+#include "client/images/words.h"
 #include "log/error.h"
 
+#include <limits.h>
 #include <stdint.h>
 
 #define BACKUP_DAY_MS     UINT64_C(86400000)

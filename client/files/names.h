@@ -4,7 +4,7 @@
 #define DSDN_CLIENT_NAMES_H
 
 #include "client/agent.h"
-#include "sinks/files/unicode.h"
+#include "sinks/files/name_key.h"
 #include "sinks/files/versions.h"
 
 enum { NAMES_PREFIX_MIN = 7 }; /* hex digits of a short object ID */

@@ -10,6 +10,7 @@
 #define DSDN_CLIENT_IMAGES_IMAGE_H
 
 #include "client/dsdn.h"
+#include "client/images/words.h"
 #include "sinks/images/manifest.h"
 
 #include <limits.h>
@@ -20,20 +21,6 @@
     ".tree" /* after the path of a layer: its extracted copy, which is evicted with it */
 
 enum { LOCAL_LAYERS_MAX = 8, LOCAL_NAME_CAP = 64, LOCAL_PLATFORM_CAP = 128 };
-
-/* Owned strings.  `items` is NULL, or ends with NULL. */
-struct word_list {
-    char **items;
-    size_t cnt, cap;
-    bool failed; /* a word was lost for lack of memory */
-};
-
-void word_list_add(struct word_list *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* `words` is NULL, or ends with NULL. */
-void word_list_extend(struct word_list *list, const char *const *words);
-/* Adds NAME=VALUE, in place of an earlier value of NAME. */
-void word_list_set(struct word_list *list, const char *assignment);
-void word_list_free(struct word_list *list);
 
 /* A layer, or a machine. */
 struct local_layer {

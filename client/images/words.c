@@ -1,4 +1,4 @@
-#include "client/images/image.h"
+#include "client/images/words.h"
 
 #include "log/array.h"
 

@@ -57,6 +57,9 @@ enum dsdn_wasm_status {
     DSDN_WASM_USED_UP, /* steps_max steps were done */
     DSDN_WASM_ABORTED  /* by the guest, with its code */
 };
+
+/* The code of a Linux program that used up its time.  That of WebAssembly, which used up its steps, is 0. */
+#define DSDN_ANSWER_TIME 1u
 enum dsdn_wasm_trap {
     DSDN_WASM_TRAP_UNREACHABLE = 1,
     DSDN_WASM_TRAP_DIVISION,   /* by zero */

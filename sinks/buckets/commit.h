@@ -81,11 +81,6 @@ int bucket_commit_seal(const struct bucket_commit *commit, const struct bucket_i
                        struct dsdn_error *error);
 void bucket_root_of(uint64_t pack, struct dsdn_view record, uint8_t root[32]);
 
-static inline uint64_t bucket_root_pack(const uint8_t root[32])
-{
-    return dsdn_load64(root);
-}
-
 /* bucket_commit_open reads the record at the end of `tail`, the last BUCKET_COMMIT_MAX bytes of the pack or all of it.  reader may be
  * NULL.  CHECKSUM: it is not that of the root.  NOT_FOUND: it is not for this reader.  FORMAT: a newer version.  MALFORMED. */
 int bucket_commit_open(struct dsdn_view tail, const uint8_t root[32], const struct bucket_id *id, const struct dsdn_sign_key *reader,

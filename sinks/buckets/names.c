@@ -49,13 +49,6 @@ void bucket_id_of(const struct dsdn_sign_key *space, const char *name, struct bu
     memcpy(id->head + 8, hash, 24);
 }
 
-void bucket_container_name(const struct bucket_id *id, uint64_t pack, uint8_t name[32])
-{
-    memcpy(name, "DSDNPACK", 8);
-    dsdn_store64(name + 8, pack / BUCKET_SLOTS);
-    memcpy(name + 16, id->head + 8, 16);
-}
-
 void bucket_volume_name(const struct bucket_id *id, uint64_t volume, uint8_t name[32])
 {
     memcpy(name, "DSDNVOLM", 8);

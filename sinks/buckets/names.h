@@ -11,12 +11,6 @@
 
 enum { BUCKET_NAME_MAX = 63 };
 
-/* Names a bucket to everyone. */
-struct bucket_id {
-    uint8_t owner[32]; /* the public key of its space */
-    uint8_t head[32];  /* the name of its head */
-};
-
 /* bucket_space_key derives the key of a space.  It does not reveal the master key. */
 void bucket_space_key(const struct dsdn_sign_key *master, uint32_t number, struct dsdn_sign_key *space);
 
@@ -24,7 +18,6 @@ void bucket_space_key(const struct dsdn_sign_key *master, uint32_t number, struc
 int bucket_name_check(const char *name, struct dsdn_error *error);
 
 void bucket_id_of(const struct dsdn_sign_key *space, const char *name, struct bucket_id *id);
-void bucket_container_name(const struct bucket_id *id, uint64_t pack, uint8_t name[32]);
 void bucket_volume_name(const struct bucket_id *id, uint64_t volume, uint8_t name[32]);
 
 #endif

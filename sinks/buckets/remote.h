@@ -41,7 +41,7 @@ struct remote_pack {
     uint64_t locked_ms; /* until when its seal is locked; 0: it is not */
 };
 
-enum { VOLUME_PIECES_MAX = 16, VOLUME_MIN = 64 << 20 };
+enum { VOLUME_MIN = 64 << 20 };
 
 /* How a volume is stored: as k data pieces and m parity pieces, or, if both are 0, as copies. */
 struct volume_code {

@@ -16,14 +16,13 @@
 
 #include "log/base.h"
 #include "log/error.h"
+#include "roles/wasm/machine.h"
 
 #define DSDN_ANSWER_HEAD 65536u
 #define DSDN_ANSWER_LOG  65512u /* the most that is kept of the log */
 
 /* Status of a Linux program (sinks/exec/vm.h) that did not return; code: the signal. */
 #define DSDN_ANSWER_KILLED 5u
-/* Code of one that used up its time; of WebAssembly, which used up its steps, it is 0. */
-#define DSDN_ANSWER_TIME 1u
 
 /* Codes of an image (sinks/exec/image/run.h) with the status DSDN_WASM_ABORTED. */
 enum dsdn_answer_abort {

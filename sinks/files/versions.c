@@ -4,8 +4,8 @@
 #include "log/bucket_objects.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
-#include "sinks/files/unicode.h"
-#include "sinks/images/catalog.h"
+#include "sinks/files/name_key.h"
+#include "sinks/files/pointers.h"
 
 #include <stdlib.h>
 #include <string.h>

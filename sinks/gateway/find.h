@@ -3,7 +3,7 @@
 #define DSDN_SINKS_GATEWAY_FIND_H
 
 #include "roles/tables.h"
-#include "sinks/buckets/names.h"
+#include "log/bucket_objects.h"
 #include "sinks/transfer/client.h"
 
 enum dsdn_found { DSDN_FOUND_NOTHING, DSDN_FOUND_DELETED, DSDN_FOUND_PRIVATE, DSDN_FOUND_FILE };

@@ -2,7 +2,7 @@
 #ifndef DSDN_SINKS_GATEWAY_HTTP_H
 #define DSDN_SINKS_GATEWAY_HTTP_H
 
-#include "sinks/files/format.h"
+#include "log/base.h"
 
 #define DSDN_HTTP_TYPE_MAX 160u  /* bytes of a Content-Type with its final zero */
 #define DSDN_HTTP_SAVE_MAX 1100u /* ... of a Content-Disposition */

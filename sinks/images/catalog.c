@@ -8,9 +8,6 @@
 
 enum { VERSION = 1, FOUNDERS_MAX = 64 };
 
-const uint8_t dsdn_catalog_pointer[32] = "DSDNLINK catalog",
-              dsdn_catalog_delegation[32] = "DSDNLINK publisher";
-
 /* ---- where it is ---- */
 
 struct choice {

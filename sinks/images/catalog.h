@@ -8,6 +8,7 @@
 
 #include "log/genesis.h"
 #include "sinks/images/manifest.h"
+#include "sinks/files/pointers.h"
 
 #define DSDN_CATALOG_VARIABLE "DSDN_IMAGE_PUBLISHER" /* overrides the default publisher */
 
@@ -46,15 +47,6 @@ struct dsdn_catalog {
 /* ---- where it is ---- */
 
 struct dsdn_state;
-
-/* The names of the two pointers.  The second has the key of an account that publishes in its owner's place.
- */
-extern const uint8_t dsdn_catalog_pointer[32], dsdn_catalog_delegation[32];
-
-static inline bool dsdn_catalog_is_pointer(const uint8_t name[32])
-{
-    return dsdn_equal32(name, dsdn_catalog_pointer) || dsdn_equal32(name, dsdn_catalog_delegation);
-}
 
 /* The account at which the search for the network's catalog begins: one of `founder_m` current founders that
  * delegate alike, or else the first current founder, or else the coordinator or first member of the genesis.

@@ -1,11 +1,10 @@
 #include "sinks/rows/related.h"
 
+#include "log/bucket_objects.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
-#include "sinks/buckets/commit.h"
-#include "sinks/buckets/volume_brief.h"
 
 #include <assert.h>
 

@@ -2,7 +2,7 @@
 #ifndef DSDN_SINKS_ROWS_WIRE_H
 #define DSDN_SINKS_ROWS_WIRE_H
 
-#include "sinks/buckets/bytes.h"
+#include "log/byte_cursor.h"
 #include "statemachine/engine.h"
 
 enum rows_question {

@@ -2,7 +2,6 @@
 
 #include "roles/wasm/area.h"
 #include "roles/wasm/machine.h"
-#include "sinks/exec/answer.h"
 
 enum { SLOWER = 4 }; /* an honest worker may be this many times slower than the validator */
 

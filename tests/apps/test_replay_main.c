@@ -14,6 +14,7 @@
 #include "roles/fixture/fixture.h"
 #include "views/dashboard/dashboard.h"
 #include "tests/apps/terminal_width.h"
+#include "audit/tools/compute.h"
 
 #define OPTIONS struct options
 

@@ -11,6 +11,7 @@
 #include "log/sign.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/workload.h"
+#include "audit/tools/compute.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -434,7 +435,7 @@ static void reports(const char *story, const char *from, int code, const char *c
     struct path source = sub(&folder, story);
     struct audit_options o = {AUDIT_DEFAULTS,    .arguments = {{*story == '/' ? story : source.text}, 1},
                               .from = from,      .verify = true,
-                              .reexecute = true, .objects = folder.text,
+                              .reexecute = true, .objects = folder.text, .optional = &audit_of_compute,
                               .stop = &stopped,  .require = "authorised"};
     char *text = output_of(audit_replay, o, code);
     if (!strstr(text, counts) || !strstr(text, line))

@@ -2,7 +2,7 @@
 #include "tests/support/rent_util.h"
 
 #include "sinks/files/outlook.h"
-#include "sinks/files/unicode.h"
+#include "sinks/files/name_key.h"
 #include "sinks/files/versions.h"
 
 enum { DAY_S = 86400 };

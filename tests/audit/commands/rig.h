@@ -16,6 +16,7 @@
 #include "log/store.h"
 #include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
+#include "audit/tools/compute.h"
 
 #include <jansson.h>
 
@@ -71,6 +72,7 @@ static inline int run(command *function, struct audit_options o)
     size_t err_len;
     forget_last();
     last.error = (struct dsdn_error)DSDN_ERROR_INIT;
+    o.optional = &audit_of_compute;
     o.out = open_memstream(&last.out, &last.out_len);
     o.err = open_memstream(&last.err, &err_len);
     o.stop = &stopped;

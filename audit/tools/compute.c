@@ -1,0 +1,14 @@
+#include "audit/tools/compute.h"
+
+#include "audit/check/reexecute.h"
+
+const struct audit_optional audit_of_compute = {
+    .exec = audit_exec,
+    .results_new = reexecution_new,
+    .results_free = reexecution_free,
+    .results_note = reexecution_batch,
+    .results_run = reexecution_run,
+    .results_good = reexecution_good,
+    .results_json = reexecution_json,
+    .results_lines = reexecution_lines,
+};
