@@ -49,7 +49,7 @@ take(audit/saved range)
 take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)
 take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps
-                       protobuf reader share step zip215)
+                       pin protobuf share step zip215)
 take(adapters/days index mirror proof_sections recent)
 take(net download http_policy http_rate)
 take(views catalogues event events flows invariants ledger_checks ledger_flows ledger_rules names output picture recovery)

@@ -1,22 +1,9 @@
 #include "adapters/celestia/reader_private.h"
 
-#include "log/typed.h"
-
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum { WAIT_MAX_MS = 200, HANDED_MAX = 16, STALL_SILENCES = 3 };
-
-bool dsdn_primary_read_pin(const char *text, uint64_t *height, uint8_t hash[32])
-{
-    char *end;
-    if (*text < '1' || *text > '9') return false;
-    errno = 0;
-    *height = strtoull(text, &end, 10);
-    return !errno && *height <= INT64_MAX && *end == ':' &&
-           dsdn_typed_hex("", end + 1, strlen(end + 1), hash, 32, NULL) == DSDN_OK;
-}
 
 /* ---- start and end ------------------------------------------------------------------------------ */
 
