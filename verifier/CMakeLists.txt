@@ -62,10 +62,14 @@ take(sinks/exec/wasm advice body exact link long machine module reader sections)
 set(flags -std=gnu23 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
           -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec -ffile-prefix-map=${root}=.
           -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
-# Functions that absent.c or absent.txt replaces, in files that the module needs.  Under another name, the linker drops them.
-list(APPEND replaced_in_statemachine/engine/proof.c dsdn_proof_make)
-list(APPEND replaced_in_roles/storage/ahead.c dsdn_storage_events_ahead)
-list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_receipts_deadlines_ahead)
+# Calls of a function in absent.txt go to __wrap_NAME.  The files of this folder define it under that name, or it becomes an import.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS absent.txt)
+file(STRINGS absent.txt absent REGEX "^[a-z]")
+list(TRANSFORM absent PREPEND -Wl,--wrap= OUTPUT_VARIABLE redirect)
+list(TRANSFORM absent REPLACE ".+" "-D\\0=__wrap_\\0" OUTPUT_VARIABLE replace)
+list(TRANSFORM absent REPLACE ".+" "__wrap_\\0\n" OUTPUT_VARIABLE imports)
+string(JOIN "" imports ${imports})
+file(CONFIGURE OUTPUT imports.txt CONTENT "${imports}")
 # Files whose threads only compute, and so may be started (include/pthread.h).
 set(computing statemachine/engine/workers.c statemachine/engine/roots.c statemachine/state/tree.c)
 
@@ -103,9 +107,9 @@ foreach(source ${sources})
          OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(audit|chain/(books|slash)|disputes|duty|game|neutral|rent/(lock|payer)|system|wasm))")
     set(own -Oz) # few events of a log reach these
   endif()
-  foreach(name ${replaced_in_${source}})
-    list(APPEND own -D${name}=unused_${name})
-  endforeach()
+  if(source MATCHES "^verifier/")
+    list(APPEND own ${replace})
+  endif()
   if(source MATCHES "^(verifier/simd|log/ed25519/simd128)\\.c$")
     list(APPEND own -msimd128)
   endif()
@@ -124,7 +128,7 @@ foreach(source ${sources})
   else()
     list(APPEND threads_objects ${object})
   endif()
-  if(source MATCHES "^(audit|roles|views)/" AND NOT replaced_in_${source} AND NOT text MATCHES "#define.*#include [^\n]*\\.h")
+  if(source MATCHES "^(audit|roles|views)/" AND NOT text MATCHES "#define.*#include [^\n]*\\.h")
     set(precompiled ${CMAKE_CURRENT_BINARY_DIR}/roles${own}.pch)
     list(APPEND own -include-pch roles${own}.pch)
   endif()
@@ -134,7 +138,7 @@ endforeach()
 
 # The stack comes first, so that an overflow traps.  The modules with function names, for profiles and tests, are named*.wasm.
 set(link ${clang} -mexec-model=reactor -Wl,--stack-first,-z,stack-size=2097152,--fatal-warnings,--error-limit=0
-         -Wl,--export=malloc,--export=free,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/absent.txt)
+         -Wl,--export=malloc,--export=free,--allow-undefined-file=imports.txt ${redirect})
 set(stripped -Wl,--strip-all,--compress-relocations)
 set(named -Wl,--strip-debug,--export-table,--export=dsdn_ed25519_backends)
 set(own_memory -Wl,--max-memory=4294967296)

@@ -1,4 +1,4 @@
-/* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
+/* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  Each function must be listed in absent.txt. */
 #include "audit/derive/avail.h"
 #include "audit/cache/derivation.h"
 #include "audit/heights/bookmark.h"

@@ -226,7 +226,7 @@ export async function instantiate(module, platform) {
   };
   /** @type {WebAssembly.Imports} */ const imports = {};
   for (const {module: from, name} of WebAssembly.Module.imports(module))
-    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name} is not part of this build`); }; // see verifier/absent.txt
+    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name.replace('__wrap_', '')} is not part of this build`); }; // see verifier/absent.txt
   if (platform.threads) imports.env.memory = platform.threads.memory;
   const exports = /** @type {any} */ ((await WebAssembly.instantiate(module, {...imports, host})).exports);
   exports._initialize();
