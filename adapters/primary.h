@@ -2,7 +2,7 @@
 #ifndef DSDN_ADAPTERS_PRIMARY_H
 #define DSDN_ADAPTERS_PRIMARY_H
 
-#include "adapters/celestia/namespace.h"
+#include "adapters/celestia/verify/namespace.h"
 #include "adapters/da.h"
 
 #define DSDN_PRIMARY_URL_MAX 511u

@@ -8,8 +8,8 @@
  * The generator makes the batches, a devnet's chain includes them, and a follower reads them. */
 #include "bench/old_network.h"
 
-#include "adapters/celestia/commitment.h"
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/commitment.h"
+#include "adapters/celestia/verify/proof.h"
 #include "adapters/devnet/shelf.h"
 #include "adapters/devnet/store.h"
 #include "apps/cli/cli.h"

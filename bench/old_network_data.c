@@ -1,8 +1,8 @@
 #include "bench/old_network.h"
 
-#include "adapters/celestia/chain.h"
-#include "adapters/celestia/step.h"
-#include "adapters/days/writer.h"
+#include "adapters/celestia/verify/chain.h"
+#include "adapters/celestia/verify/step.h"
+#include "adapters/days/keep/writer.h"
 #include "log/private_dir.h"
 #include "roles/dsdn.h"
 #include "services/host/checkpoints.h"

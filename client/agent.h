@@ -13,7 +13,7 @@
 #include "services/host/tracker.h"
 #include "sinks/publish/draft.h"
 #include "sinks/transfer/exchange.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 enum { AGENT_PATH_LEN = 4096, AGENT_STRINGS = 11 };
 

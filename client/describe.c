@@ -11,7 +11,7 @@
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
 #include "sinks/files/format.h"
-#include "views/report_workload.h"
+#include "views/reports/report_workload.h"
 
 #include <sodium.h>
 #include <sys/stat.h>

@@ -22,7 +22,7 @@ int agent_need_log(struct dsdn *a, struct dsdn_error *error);
 /* agent_need_votes goes on with the log if the validators have stopped signing.  Every call begins with it, and
  * agent_turn repeats it for writers.  A reader that waits for new batches calls it itself. */
 int agent_need_votes(struct dsdn *a, struct dsdn_error *error);
-/* agent_need_holdings fetches the tables in which an account can have tokens (views/account.h), or else calls
+/* agent_need_holdings fetches the tables in which an account can have tokens (views/reports/account.h), or else calls
  * agent_need_log. */
 int agent_need_holdings(struct dsdn *a, struct dsdn_error *error);
 enum { CLIENT_LIGHT_ROWS_MAX = 200000 };

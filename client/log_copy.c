@@ -1,6 +1,6 @@
 #include "client/log_copy.h"
 
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "net/clock.h"
 #include "services/host/height_cache.h"
 #include "services/host/log_damage.h"

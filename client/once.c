@@ -1,7 +1,7 @@
 #include "client/once.h"
 
 #include "sinks/files/unicode.h"
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 
 #include <stdlib.h>
 

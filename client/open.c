@@ -3,7 +3,7 @@
 
 #include "adapters/primary.h"
 #include "log/key_file.h"
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "log/text/node_url.h"
 #include "services/host/keep_log.h"
 

@@ -2,7 +2,7 @@
 #ifndef DSDN_CLIENT_SOFT_H
 #define DSDN_CLIENT_SOFT_H
 
-#include "views/transaction.h"
+#include "views/client/transaction.h"
 
 struct dsdn;
 

@@ -6,7 +6,7 @@
 #include "client/log_copy.h"
 #include "log/index.h"
 #include "log/json.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 enum { TRAIL_TRANSACTIONS = 256, TRAIL_SUBJECTS = 64 };
 enum trail_level { TRAIL_REFERENCES = 2, TRAIL_PROOFS = 3 }; /* as --level */

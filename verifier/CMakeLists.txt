@@ -1,6 +1,6 @@
 # The verifier for browsers: the engine and the core of dsdn-replay as WebAssembly, and the pages around it.  The target `verifier`
 # fills dist/ in this folder of the build tree.  dsdn_capsule_page is the page of `dsdn-replay capsule`, or empty without a verifier.
-add_library(dsdn_capsule_page STATIC capsule_page.c)
+add_library(dsdn_capsule_page STATIC page/capsule_page.c)
 
 set(wanted ON)
 if(CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CROSSCOMPILING) # the module is the same in every build
@@ -26,37 +26,23 @@ if(failed)
 endif()
 set(DSDN_VERIFIER_BUILT ON PARENT_SCOPE)
 
+# The module has these folders, each without its subfolders: the engine, and what dsdn-replay needs for an archive or a folder of days.
+# The linker drops what nothing calls.
+set(folders
+    log log/archive log/codec log/ed25519 log/fork_choice log/hash log/privacy log/schnorr log/store log/timing
+    statemachine/* roles roles/*
+    net/download adapters/celestia/verify adapters/days/read views
+    audit audit/check audit/decide audit/derive audit/driver audit/heights audit/plan audit/questions/rows audit/saved audit/tell
+    sinks/exec/ledger sinks/exec/wasm
+    verifier verifier/portable)
 set(root ${PROJECT_SOURCE_DIR})
-macro(take folder)
-  foreach(name ${ARGN})
-    list(APPEND sources ${folder}/${name}.c)
-  endforeach()
-endmacro()
-
-# All of the engine but the index, the writing of archives, fixtures and generated logs.
-file(GLOB_RECURSE sources RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.c ${root}/statemachine/*.c ${root}/roles/*.c
-     ${root}/sinks/exec/ledger/*.c ${root}/audit/plan/*.c ${root}/audit/decide/*.c ${root}/audit/tell/*.c *.c)
-list(FILTER sources EXCLUDE REGEX "^log/(cpu_start|hash/crc32c|machine|private_dir|text/env_file|fallback_message|archive/archive_(write|resume|grow|stream))")
-list(FILTER sources EXCLUDE REGEX "^log/store/(index|linked_segments|remove_tree|ssh_agent|suspend)")
-list(FILTER sources EXCLUDE REGEX "^log/codec/(lines|filter|random_event|key_file|key_guard|batch_builder)|/(avx|neon|shani|armv8)")
-list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|reducer_check|nearest))")
-list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c|plan/where.c")
-# What dsdn-replay needs for an archive or a folder of days, in one process and without saved progress.
-take(audit progress driver/replay questions/prove questions/row)
-take(audit/derive celestia celestia_follow more open opening place proven_log session source verified warnings)
-take(audit/check conduct_text findings ledger migration onlooker run scan second_pass start watch)
-take(audit/saved range)
-take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved
-                   signed_headers stored stream_archive stream_days trust_file windows)
-take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps
-                       pin protobuf share step zip215)
-take(adapters/days index mirror proof_sections recent)
-take(net download http_policy http_rate)
-take(views catalogues event events flows invariants ledger_checks ledger_flows ledger_rules names output picture recovery)
-take(views known movements rule_changes)
-take(sinks/files format)
-# Ledgers need the interpreter, of which the exact loop is enough.
-take(sinks/exec/wasm advice body exact link long machine module reader sections)
+foreach(folder ${folders})
+  file(GLOB files RELATIVE ${root} CONFIGURE_DEPENDS ${root}/${folder}/*.c)
+  list(APPEND sources ${files})
+endforeach()
+list(FILTER sources EXCLUDE REGEX "^roles/(authority|duties|fixture|generator)/") # no reducer calls these
+list(FILTER sources EXCLUDE REGEX "^audit/check/(objects|reexecute)")
+list(APPEND sources sinks/files/format.c)
 
 # include/ comes first, and replaces the libraries and the parts of POSIX that WASI lacks.
 set(flags -std=gnu23 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
@@ -113,6 +99,9 @@ foreach(source ${sources})
   if(source MATCHES "^(verifier/simd|log/ed25519/simd128)\\.c$")
     list(APPEND own -msimd128)
   endif()
+  if(source MATCHES "^sinks/exec/wasm/")
+    list(APPEND own -Wno-unknown-attributes) # the fast loop asks for tail calls, but ledgers need only the exact one
+  endif()
   if(source IN_LIST computing)
     list(APPEND own -DVERIFIER_THREADS_COMPUTE)
   endif()
@@ -163,7 +152,7 @@ set(api index.js index.d.ts node.js verify.js package.json)
 list(TRANSFORM api PREPEND ${root}/sdks/node/browser/)
 file(GLOB parts CONFIGURE_DEPENDS page/*)
 add_custom_command(OUTPUT dist/verifier.html capsule.html VERBATIM
-                   DEPENDS dist/verifier.wasm ${api} ${parts} ${root}/views/report_page.html
+                   DEPENDS dist/verifier.wasm ${api} ${parts} ${root}/views/reports/report_page.html
                    COMMAND ${CMAKE_COMMAND} -E copy ${api} dist
                    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack verifier dist/verifier.wasm dist/verifier.html
                    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack capsule dist/verifier.wasm capsule.html)
@@ -171,7 +160,7 @@ add_custom_target(verifier ALL DEPENDS dist/verifier.html dist/verifier-threads.
 
 add_dependencies(dsdn_capsule_page verifier)
 target_compile_definitions(dsdn_capsule_page PRIVATE CAPSULE_PAGE="${CMAKE_CURRENT_BINARY_DIR}/capsule.html")
-set_property(SOURCE capsule_page.c PROPERTY OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/capsule.html)
+set_property(SOURCE page/capsule_page.c PROPERTY OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/capsule.html)
 set_property(TARGET dsdn_capsule_page PROPERTY C_COMPILER_LAUNCHER "") # ccache does not see the included page
 
 include(GNUInstallDirs)

@@ -5,7 +5,7 @@
 #include "audit/heights/network.h"
 #include "audit/check/run.h"
 #include "log/key_guard.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 /* Every source is a file or a folder of days. */
 

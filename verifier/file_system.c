@@ -5,7 +5,7 @@
 #include "verifier/host.h"
 #include "verifier/verifier.h"
 
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <assert.h>
 #include <dirent.h>

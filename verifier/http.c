@@ -1,5 +1,5 @@
-/* http.c: the part of net/http.h that net/download.c uses, on the host's requests instead of libcurl.  A
- * client has one call at a time. */
+/* http.c: the part of net/http.h that net/download/download.c uses, on the host's requests instead of
+ * libcurl.  A client has one call at a time. */
 #include "net/http.h"
 
 #include "verifier/host.h"

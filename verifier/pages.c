@@ -1,6 +1,6 @@
-/* pages.c: the state's growing arrays on the heap.  It replaces statemachine/state/memory.c and memory_files.c, which need
+/* pages.c: the state's growing arrays on the heap.  It replaces statemachine/state/pages/memory.c and memory_files.c, which need
  * virtual memory. */
-#include "statemachine/state/memory_files.h"
+#include "statemachine/state/pages/memory_files.h"
 #include "statemachine/state/sparse.h"
 
 #include <stdlib.h>

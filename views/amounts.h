@@ -3,7 +3,7 @@
 #define DSDN_VIEWS_AMOUNTS_H
 
 #include "roles/economy/queries.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 #define AMOUNT_TEXT_LEN 96u
 

@@ -1,7 +1,7 @@
 #include "views/events.h"
 
 #include "views/catalogues.h"
-#include "views/cells.h"
+#include "views/lists/cells.h"
 #include "views/names.h"
 
 #include <time.h>

@@ -3,7 +3,7 @@
 #define DSDN_VIEWS_EVENTS_H
 
 #include "views/event.h"
-#include "views/records.h"
+#include "views/lists/records.h"
 
 /* event_time writes a time as people read it; what is no date stays milliseconds. */
 void event_time(uint64_t ms, char *out, size_t cap);

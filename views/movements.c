@@ -1,7 +1,7 @@
 #include "views/movements.h"
 
 #include "statemachine/engine/books.h"
-#include "views/cells.h"
+#include "views/lists/cells.h"
 #include "views/event.h"
 #include "views/tokens.h"
 

@@ -5,7 +5,7 @@
 #include "statemachine/movements.h"
 #include "views/address.h"
 #include "views/denomination.h"
-#include "views/records.h"
+#include "views/lists/records.h"
 #include "views/tokens.h"
 
 enum { MOVEMENT_NONE = -1, MOVEMENT_FIELDS = 23, HOLDER_CELLS = 3 };

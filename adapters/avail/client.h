@@ -3,7 +3,7 @@
 #define DSDN_ADAPTERS_AVAIL_CLIENT_H
 
 #include "adapters/primary.h"
-#include "net/http_policy.h"
+#include "net/download/http_policy.h"
 
 enum avail_route { AVAIL_STATUS, AVAIL_BLOCK, AVAIL_HEADER, AVAIL_DATA, AVAIL_SUBMIT, AVAIL_RPC, AVAIL_ROUTE_CNT };
 

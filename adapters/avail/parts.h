@@ -11,7 +11,7 @@
 #ifndef DSDN_ADAPTERS_AVAIL_PARTS_H
 #define DSDN_ADAPTERS_AVAIL_PARTS_H
 
-#include "adapters/celestia/namespace.h"
+#include "adapters/celestia/verify/namespace.h"
 #include "adapters/submit.h"
 #include "log/source.h"
 

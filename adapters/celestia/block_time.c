@@ -1,7 +1,7 @@
 #include "adapters/block_time.h"
 
 #include "adapters/celestia/json_objects.h"
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/proof.h"
 #include "adapters/celestia/rpc.h"
 #include "log/timing/block_time.h"
 

@@ -8,8 +8,8 @@
 #ifndef DSDN_ADAPTERS_CELESTIA_COMMITMENT_PROOF_H
 #define DSDN_ADAPTERS_CELESTIA_COMMITMENT_PROOF_H
 
-#include "adapters/celestia/commitment.h"
-#include "adapters/celestia/merkle.h"
+#include "adapters/celestia/verify/commitment.h"
+#include "adapters/celestia/verify/merkle.h"
 
 /* All values may be hostile. */
 struct dsdn_commitment_proof {

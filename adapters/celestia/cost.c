@@ -1,6 +1,6 @@
 #include "adapters/celestia/cost.h"
 
-#include "adapters/celestia/share.h"
+#include "adapters/celestia/verify/share.h"
 
 uint64_t dsdn_celestia_gas(const uint64_t *lens, size_t cnt, uint32_t share_version)
 {

@@ -5,7 +5,7 @@
 #include "adapters/celestia/token.h"
 #include "log/da.h"
 #include "log/json.h"
-#include "net/http_policy.h"
+#include "net/download/http_policy.h"
 
 #define DSDN_ENDPOINT_URL_MAX 511u
 

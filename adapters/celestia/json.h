@@ -14,7 +14,7 @@
 #ifndef DSDN_ADAPTERS_CELESTIA_JSON_H
 #define DSDN_ADAPTERS_CELESTIA_JSON_H
 
-#include "adapters/celestia/header.h"
+#include "adapters/celestia/verify/header.h"
 #include "log/json.h"
 #include "net/span.h"
 

@@ -1,7 +1,7 @@
 #include "adapters/celestia/layout.h"
 
-#include "adapters/celestia/commitment.h"
-#include "adapters/celestia/protobuf.h"
+#include "adapters/celestia/verify/commitment.h"
+#include "adapters/celestia/verify/protobuf.h"
 
 #include <stdlib.h>
 

@@ -24,7 +24,7 @@
 #ifndef DSDN_ADAPTERS_CELESTIA_LAYOUT_H
 #define DSDN_ADAPTERS_CELESTIA_LAYOUT_H
 
-#include "adapters/celestia/share.h"
+#include "adapters/celestia/verify/share.h"
 
 #define DSDN_LAYOUT_TX_BLOBS_MAX 4096u /* blobs of one transaction */
 

@@ -1,6 +1,6 @@
 #include "adapters/celestia/post.h"
 
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/submit.h"
 

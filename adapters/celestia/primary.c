@@ -1,7 +1,7 @@
 /* primary.c: Celestia behind the DA interface: the verifying reader, and posts that share one endpoint. */
 #include "adapters/celestia/primary.h"
 
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 #include "adapters/celestia/post.h"
 #include "adapters/celestia/reader.h"
 

@@ -1,6 +1,6 @@
 #include "adapters/primary_proof.h"
 
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "adapters/celestia/reader.h"
 #include "net/clock.h"
 

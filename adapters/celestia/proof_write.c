@@ -1,6 +1,6 @@
-#include "adapters/celestia/proof_format.h"
+#include "adapters/celestia/verify/proof_format.h"
 
-#include "adapters/celestia/protobuf.h"
+#include "adapters/celestia/verify/protobuf.h"
 
 #include <stdlib.h>
 

@@ -9,7 +9,7 @@
 #define DSDN_ADAPTERS_CELESTIA_READER_H
 
 #include "adapters/celestia/endpoint.h"
-#include "adapters/celestia/namespace.h"
+#include "adapters/celestia/verify/namespace.h"
 #include "adapters/primary.h"
 
 #define DSDN_READER_ENDPOINTS_MAX 8u

@@ -10,7 +10,7 @@
 #ifndef DSDN_ADAPTERS_CELESTIA_READER_PRIVATE_H
 #define DSDN_ADAPTERS_CELESTIA_READER_PRIVATE_H
 
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/reader.h"
 #include "adapters/celestia/rpc.h"

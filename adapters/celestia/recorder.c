@@ -1,8 +1,8 @@
 #include "adapters/celestia/recorder.h"
 
-#include "adapters/celestia/keep.h"
-#include "adapters/celestia/proof_format.h"
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/keep.h"
+#include "adapters/celestia/verify/proof_format.h"
+#include "adapters/celestia/verify/step.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #define DSDN_ADAPTERS_CELESTIA_ROW_H
 
 #include "adapters/celestia/leopard.h"
-#include "adapters/celestia/namespace_data.h"
+#include "adapters/celestia/verify/namespace_data.h"
 
 /* Which shares of a row are present: the k data shares, the k parity shares, or all 2k. */
 enum dsdn_row_side { DSDN_ROW_LEFT, DSDN_ROW_RIGHT, DSDN_ROW_BOTH };

@@ -5,7 +5,7 @@
  * spread at random so that many clients do not return at once - until the endpoint's retries are used up. A
  * method that is not idempotent (blob.Submit) is never repeated here.
  *
- * net/http_policy.h says what is repeated, and when a node has a rate limit.  All calls to it then wait for their turn, oldest
+ * net/download/http_policy.h says what is repeated, and when a node has a rate limit.  All calls to it then wait for their turn, oldest
  * first.  Refusals that name a limit use up retries only while the node serves nothing at all. */
 #ifndef DSDN_ADAPTERS_CELESTIA_RPC_H
 #define DSDN_ADAPTERS_CELESTIA_RPC_H

@@ -10,7 +10,7 @@
 #ifndef DSDN_ADAPTERS_CELESTIA_SQUARE_H
 #define DSDN_ADAPTERS_CELESTIA_SQUARE_H
 
-#include "adapters/celestia/dah.h"
+#include "adapters/celestia/verify/dah.h"
 
 #define DSDN_SQUARE_K_MAX 512u
 

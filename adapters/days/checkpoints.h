@@ -3,7 +3,7 @@
 #ifndef DSDN_ADAPTERS_DAYS_CHECKPOINTS_H
 #define DSDN_ADAPTERS_DAYS_CHECKPOINTS_H
 
-#include "adapters/days/index.h"
+#include "adapters/days/read/index.h"
 #include "log/io.h"
 
 #define DAYS_CHECKPOINTS "checkpoints.txt"

@@ -3,7 +3,7 @@
 #ifndef DSDN_ADAPTERS_DAYS_PROOF_ARCHIVE_H
 #define DSDN_ADAPTERS_DAYS_PROOF_ARCHIVE_H
 
-#include "adapters/days/proof_sections.h"
+#include "adapters/days/read/proof_sections.h"
 
 enum proof_access {
     PROOFS_AT_RANDOM,

@@ -6,7 +6,7 @@
 #ifndef DSDN_ADAPTERS_DAYS_STORE_H
 #define DSDN_ADAPTERS_DAYS_STORE_H
 
-#include "adapters/days/index.h"
+#include "adapters/days/read/index.h"
 
 enum { DAY_PATH_CAP = 4200 };
 

@@ -1,6 +1,6 @@
 #include "adapters/devnet/foreign.h"
 
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 #include "adapters/devnet/pay.h"
 #include "log/hash.h"
 

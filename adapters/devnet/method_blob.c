@@ -1,7 +1,7 @@
 /* Methods that read blobs and shares (celestia-node blob/service.go, share/eds/nd.go). */
 #include "adapters/devnet/method.h"
 
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "adapters/devnet/method.h"
 
 #include "adapters/celestia/base64.h"
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 #include "log/hash.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 #include "adapters/devnet/pay.h"
 
-#include "adapters/celestia/protobuf.h"
+#include "adapters/celestia/verify/protobuf.h"
 #include "log/hash.h"
 #include "log/text/bech32.h"
 

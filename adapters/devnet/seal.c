@@ -1,7 +1,7 @@
 #include "adapters/devnet/seal.h"
 
-#include "adapters/celestia/merkle.h"
-#include "adapters/celestia/protobuf.h"
+#include "adapters/celestia/verify/merkle.h"
+#include "adapters/celestia/verify/protobuf.h"
 #include "log/hash.h"
 
 #include <sodium.h>

@@ -1,4 +1,4 @@
-/* server.h: a devnet's sockets: JSON-RPC by HTTP POST and by WebSocket on one port (net/server.h).
+/* server.h: a devnet's sockets: JSON-RPC by HTTP POST and by WebSocket on one port (net/server/server.h).
  *
  * One thread: a request that waits for a block waits as a call (rpc.h), not as a thread.  Answers above 64
  * KiB are sent in chunks.  At most 500 requests are worked on at once, as in the node. */

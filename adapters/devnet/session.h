@@ -3,7 +3,7 @@
 #define DSDN_ADAPTERS_DEVNET_SESSION_H
 
 #include "adapters/devnet/server.h"
-#include "net/socket.h"
+#include "net/server/socket.h"
 
 enum {
     SESSION_BUSY_MAX = 500,    /* requests at once (celestia-node api/rpc/middleware.go) */

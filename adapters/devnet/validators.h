@@ -4,14 +4,14 @@
  * Slot i of n has the power (n - i) million: powers differ, slots are in the order that CometBFT keeps.
  *
  *     rotation      every `rotate_every` heights one slot, in turn, gets a new key: some powers stay, so that
- *                   skipping verification (adapters/celestia/light.h) succeeds over short distances only
+ *                   skipping verification (adapters/celestia/verify/light.h) succeeds over short distances only
  *     replacement   at height `replace_at` every slot gets a new key: no distance can be skipped across it
  *
  * A second family of keys, the forger's, signs the headers of another chain of the same name. */
 #ifndef DSDN_ADAPTERS_DEVNET_VALIDATORS_H
 #define DSDN_ADAPTERS_DEVNET_VALIDATORS_H
 
-#include "adapters/celestia/header.h"
+#include "adapters/celestia/verify/header.h"
 
 #define DSDN_DEVNET_VALIDATORS_MAX 100u
 

@@ -4,7 +4,7 @@
 #define DSDN_ADAPTERS_P2P_ADOPTION_H
 
 #include "adapters/p2p/swarm.h"
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 
 enum { KIND_TERMS = 0x60, KIND_ADOPT = 0x61, ADOPTION_SECRET_LEN = 16, ADOPTION_ADDRESSES = 4, ADOPTION_MESSAGE_MAX = 1024 };
 

@@ -38,7 +38,7 @@ struct heights_options {
 int heights_new(struct swarm *s, const struct heights_options *options, struct heights **heights, struct dsdn_error *error);
 /* After its layer is closed.  NULL is fine. */
 void heights_free(struct heights *h);
-/* These make a copy of the history (adapters/days/copy.h) a source: the process's own folder of days, and --history-from, whose days are
+/* These make a copy of the history (adapters/days/keep/copy.h) a source: the process's own folder of days, and --history-from, whose days are
  * downloaded to scratch_dir.  The strings must outlive the protocol; genesis is a hash. */
 void heights_add_own_days(struct heights *h, const uint8_t genesis[32], const char *dir);
 void heights_add_copy(struct heights *h, const uint8_t genesis[32], const char *name, const char *scratch_dir);

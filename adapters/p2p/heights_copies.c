@@ -11,7 +11,7 @@
  * A scan treats every height alike.  It hands over the proof and the step, and collects the header.  When it
  * comes to a height whose hash is known, it hands over the collected headers from the top down.  All of that
  * is judged in heights_verify.c, like a peer's response. */
-#include "adapters/days/copy.h"
+#include "adapters/days/keep/copy.h"
 #include "adapters/p2p/heights_private.h"
 #include "net/backoff.h"
 

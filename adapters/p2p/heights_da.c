@@ -3,7 +3,7 @@
  *
  * After a restart its caller may want a height above the end of the store, because it has a cache of its own.  The source is
  * then set back to that end, and the heights in between go to the store alone. */
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "adapters/p2p/heights_private.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* heights_fetch.c: requests to peers.  A peer has at most one open.  One that is late stays open, and the same is asked of
  * another peer. */
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "adapters/p2p/heights_private.h"
 
 #include <stdlib.h>

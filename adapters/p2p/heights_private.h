@@ -13,7 +13,7 @@
 #ifndef DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
 #define DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
 
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/step.h"
 #include "adapters/p2p/heights.h"
 #include "net/clock.h"
 #include "net/lines.h"

@@ -2,7 +2,7 @@
  *
  * The reader is current when its newest verified header is recent, or the owner can show that the log is complete.  What peers
  * claim decides whom it asks, and delays that verdict only at the start and for a moment. */
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "adapters/expired.h"
 #include "adapters/p2p/heights_private.h"
 

@@ -4,8 +4,8 @@
  *     peers (heights_fetch.c) ----+                      +--> the next height
  *     copies (heights_copies.c) --+--> heights_verify.c -+
  *
- * Both paths verify against one chain of trusted hashes (adapters/celestia/chain.h), and add to it.  So each
- * goes on where the other has ended, upward by signatures or downward from a new trusted header, and the
+ * Both paths verify against one chain of trusted hashes (adapters/celestia/verify/chain.h), and add to it. So
+ * each goes on where the other has ended, upward by signatures or downward from a new trusted header, and the
  * choice affects only speed.  No source becomes trusted, and an expired header stops them all.
  *
  * New heights come from the node, which has each of them first.  The others are asked while it fails or lags,
@@ -20,7 +20,7 @@
  *
  * The node's failure is the caller's, unless the others have shown that they make up for it.  What peers only
  * claim never changes the head, and hides no outage. */
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "adapters/celestia/primary.h"
 #include "adapters/outdated.h"
 #include "adapters/p2p/heights_private.h"

@@ -3,8 +3,8 @@
  * A hash becomes known in two ways: a step verifies from the last verified one, or the header above it is known.  The first step,
  * the anchor, lies at or below the trusted header, so that its validator set follows from hash links.  A proof is delivered when
  * it matches the known hash of its height. */
-#include "adapters/celestia/chain.h"
-#include "adapters/days/copy.h"
+#include "adapters/celestia/verify/chain.h"
+#include "adapters/days/keep/copy.h"
 #include "adapters/p2p/heights_private.h"
 
 #include <stdio.h>

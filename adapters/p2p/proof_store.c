@@ -1,6 +1,6 @@
 #include "adapters/p2p/proof_store.h"
 
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/step.h"
 
 enum { SPANS_MAX = 256 };
 

@@ -1,6 +1,6 @@
 /* proof_store.h: where a peer keeps the proofs of Celestia heights that it serves.
  *
- * Each height has a proof without steps (adapters/celestia/proof.h), and a few also have their step (adapters/celestia/step.h).
+ * Each height has a proof without steps (adapters/celestia/verify/proof.h), and a few also have their step (adapters/celestia/verify/step.h).
  * A store deletes its oldest heights by itself, up to one that has a step.  An implementation embeds struct proof_store as its
  * first member. */
 #ifndef DSDN_ADAPTERS_P2P_PROOF_STORE_H

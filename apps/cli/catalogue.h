@@ -3,7 +3,7 @@
 #define DSDN_APPS_CLI_CATALOGUE_H
 
 #include "apps/cli/cli.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 
 /* It has no variable: a .env file in somebody else's project must not make a program run its code. */
 bool cli_read_catalogue(void *options, const char *path);

@@ -8,7 +8,7 @@
 #include "log/sign.h"
 #include "log/suggest.h"
 #include "log/text/duration.h"
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "log/text/node_url.h"
 #include "log/text/number.h"
 #include "statemachine/catalogue.h"

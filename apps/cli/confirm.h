@@ -2,7 +2,7 @@
 #ifndef DSDN_APPS_CLI_CONFIRM_H
 #define DSDN_APPS_CLI_CONFIRM_H
 
-#include "views/report.h"
+#include "views/reports/report.h"
 
 bool cli_can_ask(void);
 /* Reads the answer to a question that the caller has printed. */

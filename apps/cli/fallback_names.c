@@ -1,6 +1,6 @@
 #include "apps/cli/fallback_names.h"
 
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "log/text/truth.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "apps/cli/daemon.h"
 #include "apps/cli/stream.h"
 #include "apps/coordinator/commands.h"
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "roles/dsdn.h"
 #include "roles/protocol.h"
 #include "services/coordinator/ceremony.h"
@@ -13,7 +13,7 @@
 #include "services/ledger/service.h"
 #include "sinks/committee/accuse.h"
 #include "statemachine/engine.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 #include "views/output.h"
 
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "views/tokens.h"
-#include "views/wallet.h"
+#include "views/client/wallet.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -4,8 +4,8 @@
 #include "roles/dsdn.h"
 #include "roles/events.h"
 #include "sinks/images/catalog.h"
-#include "views/proposals.h"
-#include "views/wallet.h"
+#include "views/reports/proposals.h"
+#include "views/client/wallet.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 
 #include "client/dev/dev.h"
 #include "client/playground/playground.h"
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "log/typed.h"
 #include "net/clock.h"
 

@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_DRIFT_REPORT_H
 
 #include "services/host/follower.h"
-#include "views/network.h"
+#include "views/network/network.h"
 
 /* Reports what has drifted (sinks/safety/drift.h), with the commands that correct it.  True: something has.
  */

@@ -14,7 +14,7 @@
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
 #include "views/tokens.h"
-#include "views/wallet.h"
+#include "views/client/wallet.h"
 
 /* Options that only this file reads. */
 static struct {

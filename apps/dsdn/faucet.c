@@ -2,7 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/money/faucet.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 #include "views/address.h"
 #include "views/amounts.h"
 #include "views/tokens.h"

@@ -10,7 +10,7 @@
 static const struct {
     const char *english, *indonesian;
 } texts[] = {
-#include "views/messages.def"
+#include "views/reports/messages.def"
 };
 
 static bool indonesian;

@@ -15,7 +15,7 @@
 bool language_choose(const char *name);
 
 /* spoken is the text in that language, with the same places to fill in.  Its argument is one literal, which stands in the table
- * of views/messages.def (tests/apps/test_language.c). */
+ * of views/reports/messages.def (tests/apps/test_language.c). */
 const char *spoken(const char *english) __attribute__((format_arg(1)));
 
 #define SPOKEN_COUNTED(count, one, many) COUNTED(count, spoken(one), spoken(many))

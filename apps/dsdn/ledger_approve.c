@@ -5,8 +5,8 @@
 #include "log/typed.h"
 #include "net/clock.h"
 #include "statemachine/rules.h"
-#include "views/consent.h"
-#include "views/wallet.h"
+#include "views/reports/consent.h"
+#include "views/client/wallet.h"
 
 #include <stdlib.h>
 

@@ -11,7 +11,7 @@
 
 #include "apps/cli/request.h"
 #include "apps/dsdn/options.h"
-#include "net/api_token.h"
+#include "net/server/api_token.h"
 #include "net/http.h"
 
 enum {

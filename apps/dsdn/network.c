@@ -5,7 +5,7 @@
 #include "apps/dsdn/drift_report.h"
 #include "client/operator/operator.h"
 #include "client/operator/survey.h"
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "services/host/control/client.h"
 
 #include <sys/resource.h>

@@ -3,7 +3,7 @@
 
 #include "adapters/p2p/frame.h"
 #include "client/dev/dev.h"
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "net/clock.h"
 #include "services/host/control/check.h"
 #include "services/host/control/client.h"

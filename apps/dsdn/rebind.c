@@ -8,7 +8,7 @@
 #include "roles/chain/queries.h"
 #include "views/address.h"
 #include "views/tokens.h"
-#include "views/wallet.h"
+#include "views/client/wallet.h"
 
 static void print_plan(const struct report *r, const struct rebinding *plan)
 {

@@ -12,7 +12,7 @@
 #include "client/money/service_costs.h"
 #include "client/work/work_account.h"
 #include "sinks/files/renewal.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 #include "views/statement.h"
 #include "views/tokens.h"
 

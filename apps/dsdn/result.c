@@ -11,7 +11,7 @@
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/files/output.h"
-#include "views/report_workload.h"
+#include "views/reports/report_workload.h"
 
 #include <errno.h>
 #include <sys/stat.h>

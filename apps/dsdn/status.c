@@ -14,8 +14,8 @@
 #include "roles/dsdn.h"
 #include "roles/storage/chunk.h"
 #include "sinks/files/outlook.h"
-#include "views/report_placement.h"
-#include "views/slot_run.h"
+#include "views/client/report_placement.h"
+#include "views/reports/slot_run.h"
 
 struct printing {
     struct dsdn_file_status status;

@@ -8,7 +8,7 @@
 #include "log/text/date.h"
 #include "views/address.h"
 #include "views/tokens.h"
-#include "views/wallet.h"
+#include "views/client/wallet.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -3,7 +3,7 @@
 
 #include "client/operator/operator.h"
 #include "sinks/node/bond.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "apps/host/first_accounts.h"
 #include "apps/host/reconcile.h"
 
-#include "views/operators.h"
+#include "views/words/operators.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * daemon need the same port, so the host listens only between them. */
 #include "apps/host/organizer.h"
 
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "log/private_dir.h"
 #include "net/link/identity.h"
 #include "services/coordinator/ceremony.h"

@@ -3,7 +3,7 @@
 #include "client/heights.h"
 #include "log/private_dir.h"
 #include "sinks/publish/signing_request.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 
 #include <stdlib.h>
 

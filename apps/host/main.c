@@ -8,7 +8,7 @@
 #include "roles/dsdn.h"
 #include "roles/protocol.h"
 #include "services/host/p2p/peering.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 #include "views/tokens.h"
 
 #include <signal.h>

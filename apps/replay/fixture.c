@@ -12,7 +12,7 @@
 #include "roles/fixture/fixture_newest.h"
 #include "roles/fixture/fixture_print.h"
 #include "statemachine/ledger.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 #include "views/output.h"
 
 #include <ctype.h>

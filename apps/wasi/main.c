@@ -1,7 +1,7 @@
 /* main.c: dsdn-wasi, the interpreter in the base `wasi` (sinks/exec/wasi/in_image.h).
  * A module that does not return ends it with SIGABRT. */
 #include "log/io.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "roles/wasm/machine.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/in_image.h"

@@ -7,8 +7,8 @@
 #include "audit/tell/recheck.h"
 #include "audit/check/run.h"
 #include "log/kind.h"
-#include "views/cells.h"
-#include "views/log_history.h"
+#include "views/lists/cells.h"
+#include "views/lists/log_history.h"
 
 #include <stdlib.h>
 #include <strings.h>

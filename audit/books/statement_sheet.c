@@ -6,7 +6,7 @@
 #include "audit/check/run.h"
 #include "log/typed.h"
 #include "statemachine/bookkeeping.h"
-#include "views/cells.h"
+#include "views/lists/cells.h"
 #include "views/events.h"
 #include "views/tokens.h"
 

@@ -3,7 +3,7 @@
 #include "audit/derive/session.h"
 #include "log/hash.h"
 #include "log/private_dir.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "statemachine/rules.h"
 
 #include <dirent.h>

@@ -1,6 +1,6 @@
 #include "audit/capsule/capsule_log.h"
 
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "audit/copies/export.h"
 #include "audit/copies/spool.h"
 #include "audit/heights/days.h"

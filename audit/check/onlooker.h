@@ -6,7 +6,7 @@
 #define DSDN_AUDIT_CHECK_ONLOOKER_H
 
 #include "audit/check/run.h"
-#include "audit/saved/series.h"
+#include "audit/saved/files/series.h"
 
 #define MARKS_MAX 16384u /* batches that a rollback may take back */
 

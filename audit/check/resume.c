@@ -1,6 +1,6 @@
 /* resume.c: the snapshot that an interrupted run leaves for --resume. */
 #include "audit/check/run.h"
-#include "audit/saved/snapshot.h"
+#include "audit/saved/files/snapshot.h"
 #include "net/clock.h"
 
 #include <errno.h>

@@ -6,7 +6,7 @@
  * found until then.  A period moves the span that is counted and shown, and never the base. */
 #include "audit/check/ledger.h"
 #include "audit/derive/opening.h"
-#include "audit/saved/series.h"
+#include "audit/saved/files/series.h"
 
 #include <assert.h>
 

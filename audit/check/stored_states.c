@@ -1,7 +1,7 @@
 #include "audit/check/stored_states.h"
 
 #include "audit/check/second_pass.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 #include <inttypes.h>
 

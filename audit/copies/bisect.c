@@ -7,7 +7,7 @@
 #include "audit/copies/bisect_builds.h"
 #include "audit/decide/words.h"
 #include "audit/derive/celestia.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 #include "views/output.h"
 #include "audit/derive/session.h"
 #include "audit/tell/members.h"

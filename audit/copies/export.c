@@ -11,7 +11,7 @@
 #include "roles/neutral/bench_file.h"
 #include "statemachine/prepare.h"
 #include "log/text/plural.h"
-#include "views/records.h"
+#include "views/lists/records.h"
 
 struct copy {
     const struct audit_options *options;

@@ -1,6 +1,6 @@
 #include "audit/decide/trust.h"
 
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 
 #include <assert.h>
 

@@ -4,7 +4,7 @@
 #include "adapters/celestia/base64.h"
 #include "adapters/celestia/endpoint_env.h"
 #include "adapters/celestia/json_objects.h"
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 #include "adapters/celestia/rpc.h"
 #include "adapters/clear_text.h"
 #include "log/text/node_url.h"

@@ -13,7 +13,7 @@
 #include "audit/derive/source.h"
 #include "audit/decide/proven.h"
 
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/proof.h"
 #include "adapters/celestia/reader.h"
 #include "statemachine/follow.h"
 

@@ -10,7 +10,7 @@
 #include "audit/plan/ignored.h"
 #include "audit/plan/reading.h"
 #include "audit/derive/opening.h"
-#include "audit/derive/witnesses.h"
+#include "audit/derive/fallback/witnesses.h"
 #include "log/archive.h"
 #include "roles/fixture/fixture.h"
 #include "views/ledger_rules.h"

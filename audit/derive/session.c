@@ -4,7 +4,7 @@
 #include "audit/fixture/input.h"
 #include "log/typed.h"
 #include "net/clock.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 #include <assert.h>
 #include <sys/random.h>

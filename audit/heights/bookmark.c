@@ -1,7 +1,7 @@
 #include "audit/heights/bookmark.h"
 
 #include "audit/heights/proof_source.h"
-#include "audit/saved/file.h"
+#include "audit/saved/files/file.h"
 
 #include <stdlib.h>
 

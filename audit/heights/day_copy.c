@@ -1,7 +1,7 @@
 #include "audit/heights/day_copy.h"
 
-#include "adapters/celestia/proof.h"
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/proof.h"
+#include "adapters/celestia/verify/step.h"
 #include "audit/heights/days.h"
 #include "audit/list.h"
 #include "log/reading_key.h"

@@ -2,7 +2,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_DAYS_H
 #define DSDN_AUDIT_HEIGHTS_DAYS_H
 
-#include "adapters/days/mirror.h"
+#include "adapters/days/read/mirror.h"
 #include "audit/heights/stream.h"
 #include "audit/derive/source.h"
 

@@ -2,7 +2,7 @@
 #include "audit/derive/celestia.h"
 
 #include "audit/heights/days.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <errno.h>
 #include <stdlib.h>

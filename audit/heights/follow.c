@@ -14,7 +14,7 @@
 #include "statemachine/follow_guided.h"
 #include "statemachine/follow_module.h"
 #include "statemachine/settled.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 #include <stdlib.h>
 

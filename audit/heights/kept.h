@@ -6,7 +6,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_KEPT_H
 #define DSDN_AUDIT_HEIGHTS_KEPT_H
 
-#include "log/store/suspend.h"
+#include "log/store/system/suspend.h"
 #include "statemachine/follow.h"
 
 /* Zeroed: none is kept. */

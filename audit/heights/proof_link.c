@@ -1,5 +1,5 @@
 /* proof_link.c: the headers in stored proofs, as a linker (proof_source.h). */
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/step.h"
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
 

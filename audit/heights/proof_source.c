@@ -4,7 +4,7 @@
  * is gone, the proof is read again and checked against the hash that its header had the first time. */
 #include "audit/heights/proof_source.h"
 
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/step.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/windows.h"
 #include "log/hash.h"

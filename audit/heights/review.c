@@ -1,6 +1,6 @@
 #include "audit/heights/review.h"
 
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 #include "audit/heights/confirm.h"
 #include "audit/decide/verdict.h"
 #include "audit/decide/words.h"

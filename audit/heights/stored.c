@@ -11,7 +11,7 @@
 #include "audit/heights/confirm.h"
 #include "audit/heights/proof_source.h"
 #include "views/ledger_rules.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 #include <inttypes.h>
 #include <errno.h>

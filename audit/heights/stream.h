@@ -9,8 +9,8 @@
 
 struct stored_proof {
     uint64_t height;        /* as the container says */
-    struct dsdn_view proof; /* adapters/celestia/proof.h; it may contain steps */
-    struct dsdn_view step;  /* of this height, where it is kept beside the proof (adapters/celestia/step.h); may be empty */
+    struct dsdn_view proof; /* adapters/celestia/verify/proof.h; it may contain steps */
+    struct dsdn_view step;  /* of this height, where it is kept beside the proof (adapters/celestia/verify/step.h); may be empty */
     const char *file;       /* or URL, for messages; may be NULL */
 };
 

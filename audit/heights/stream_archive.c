@@ -1,7 +1,7 @@
-/* stream_archive.c: the proofs of an archive (adapters/days/proof_sections.h) as a stream. */
+/* stream_archive.c: the proofs of an archive (adapters/days/read/proof_sections.h) as a stream. */
 #include "audit/heights/proof_source.h"
 
-#include "adapters/days/proof_sections.h"
+#include "adapters/days/read/proof_sections.h"
 #include "audit/list.h"
 
 #include <stdlib.h>

@@ -5,10 +5,10 @@
  * the heights after its last day. */
 #include "audit/heights/days.h"
 
-#include "adapters/celestia/keep.h"
-#include "adapters/celestia/proof.h"
-#include "adapters/days/proof_sections.h"
-#include "adapters/days/recent.h"
+#include "adapters/celestia/verify/keep.h"
+#include "adapters/celestia/verify/proof.h"
+#include "adapters/days/read/proof_sections.h"
+#include "adapters/days/read/recent.h"
 #include "audit/derive/celestia.h"
 #include "audit/decide/words.h"
 #include "log/archive_unhashed.h"

@@ -1,12 +1,12 @@
 /* windows.h: reads a stream of proofs ahead, in windows of consecutive heights, and checks what each proof shows by itself.
  * Private to proof_source.c.  What a window contains does not depend on the number of threads.
  *
- * Where a window ends decides which commits are verified (adapters/celestia/proof_steps.c).  So one ends before each multiple of
+ * Where a window ends decides which commits are verified (adapters/celestia/verify/proof_steps.c).  So one ends before each multiple of
  * WINDOW_HEIGHTS, and runs that started at different heights have the same windows from there on. */
 #ifndef DSDN_AUDIT_HEIGHTS_WINDOWS_H
 #define DSDN_AUDIT_HEIGHTS_WINDOWS_H
 
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/proof.h"
 #include "audit/heights/stream.h"
 #include "statemachine/workers.h"
 

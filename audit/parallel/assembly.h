@@ -7,7 +7,7 @@
 
 #include "audit/heights/evidence.h"
 #include "audit/parallel/worker.h"
-#include "audit/saved/series.h"
+#include "audit/saved/files/series.h"
 
 struct assembly {
     const struct division *division;

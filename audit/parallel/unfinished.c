@@ -1,7 +1,7 @@
 /* unfinished.c: the ranges of an audit that has not finished.  They contain no state: a later run goes on
  * from the checkpoints. */
 #include "audit/parallel/schedule.h"
-#include "audit/saved/file.h"
+#include "audit/saved/files/file.h"
 #include "log/hash.h"
 
 #include <limits.h>

@@ -1,8 +1,8 @@
 #include "audit/parallel/worker.h"
 
 #include "audit/heights/shared.h"
-#include "audit/saved/file.h"
-#include "audit/saved/snapshot.h"
+#include "audit/saved/files/file.h"
+#include "audit/saved/files/snapshot.h"
 #include "log/archive.h"
 #include "log/typed.h"
 #include "net/clock.h"

@@ -12,7 +12,7 @@
 #include "audit/decide/words.h"
 #include "audit/questions/answer_evidence.h"
 #include "log/typed.h"
-#include "views/row_answer.h"
+#include "views/lists/row_answer.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "log/hash.h"
 #include "log/sign.h"
 #include "log/typed.h"
-#include "views/row_answer.h"
+#include "views/lists/row_answer.h"
 
 #include <stdlib.h>
 

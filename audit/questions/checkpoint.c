@@ -12,7 +12,7 @@
 #include "audit/copies/spool.h"
 #include "audit/tell/members.h"
 #include "log/text/plural.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #include "audit/questions/question.h"
 #include "views/address.h"
 #include "views/names.h"
-#include "views/selection.h"
-#include "views/view.h"
+#include "views/lists/selection.h"
+#include "views/lists/view.h"
 #include "statemachine/system.h"
 
 #include <stdlib.h>

@@ -8,8 +8,8 @@
 #define DSDN_AUDIT_QUESTION_H
 
 #include "audit/cache/cache.h"
-#include "audit/questions/row.h"
-#include "views/records.h"
+#include "audit/questions/rows/row.h"
+#include "views/lists/records.h"
 
 /* `self` is the question, so a command makes that the first member of its own struct.  `ordinal` is that of
  * the batch's first event. */

@@ -7,7 +7,7 @@
 #include "audit/questions/refusal.h"
 #include "statemachine/references.h"
 #include "views/names.h"
-#include "views/story.h"
+#include "views/words/story.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -3,12 +3,12 @@
  *
  * Nothing is guessed from a column's name.  A value is in the way only if the rule blamed it, or if the event
  * that was found changed no other row.  Otherwise the rows are listed, and the verdict names none of them. */
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "audit/fixture/labels.h"
 #include "audit/questions/refusal.h"
 #include "audit/tell/members.h"
 #include "views/names.h"
-#include "views/story.h"
+#include "views/words/story.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>

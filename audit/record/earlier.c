@@ -1,6 +1,6 @@
 #include "audit/record/earlier.h"
 
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/step.h"
 #include "audit/heights/proof_source.h"
 #include "statemachine/checkpoint.h"
 

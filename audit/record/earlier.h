@@ -5,7 +5,7 @@
 #ifndef DSDN_AUDIT_RECORD_EARLIER_H
 #define DSDN_AUDIT_RECORD_EARLIER_H
 
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/proof.h"
 #include "audit/heights/stream.h"
 #include "log/archive.h"
 #include "log/genesis.h"

@@ -1,7 +1,7 @@
 #include "audit/sample/sample.h"
 
 #include "audit/check/conduct_text.h"
-#include "audit/derive/witnesses.h"
+#include "audit/derive/fallback/witnesses.h"
 #include "net/clock.h"
 
 #include <stdlib.h>

@@ -13,7 +13,7 @@
 
 #include "audit/decide/audited.h"
 #include "audit/heights/signed_headers.h"
-#include "audit/saved/members.h"
+#include "audit/saved/files/members.h"
 #include "statemachine/checkpoint.h"
 
 /* How often one outcome occurred. */

@@ -3,7 +3,7 @@
 #include "audit/shard/shard.h"
 
 #include "audit/list.h"
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "log/array.h"
 #include "log/hash.h"
 

@@ -13,7 +13,7 @@
 #include "log/text/plural.h"
 #include "net/url.h"
 #include "statemachine/rules.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 
 #include <errno.h>
 #include <libgen.h>

@@ -1,6 +1,6 @@
 #include "audit/tell/subject.h"
 
-#include "adapters/celestia/namespace.h"
+#include "adapters/celestia/verify/namespace.h"
 #include "audit/check/run.h"
 #include "audit/decide/words.h"
 #include "audit/tell/members.h"

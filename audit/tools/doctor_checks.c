@@ -4,7 +4,7 @@
 
 #include "audit/heights/confirm.h"
 #include "adapters/account.h"
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/token_claims.h"

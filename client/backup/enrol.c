@@ -4,7 +4,7 @@
 #include "client/buckets/spaces.h"
 #include "client/money/renewal.h"
 #include "client/money/rent.h"
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"

@@ -7,7 +7,7 @@
 
 #include "client/backup/sqlite.h"
 #include "client/folders/database.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <errno.h>
 #include <stdio.h>

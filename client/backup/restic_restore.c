@@ -10,7 +10,7 @@
 #include "client/folders/compare.h"
 #include "client/folders/database.h"
 #include "client/folders/ownership.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
 #include "log/array.h"
 #include "roles/amount.h"
 #include "roles/duties/tier.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -12,7 +12,7 @@
 #include "log/external_key.h"
 #include "log/key_file.h"
 #include "log/private_dir.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "net/waker.h"
 #include "services/host/bucket_spending.h"
 #include "services/host/bucket_writer.h"

@@ -3,7 +3,7 @@
 
 #include "client/images/cache.h"
 #include "client/work/result.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/image/request.h"

@@ -1,7 +1,7 @@
 #include "client/deploy/tool.h"
 
 #include "client/subprocess.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include "client/images/tree.h"
 #include "log/array.h"
 #include "log/hash.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "log/text/number.h"
 #include "sinks/exec/image/run.h"
 

@@ -4,7 +4,7 @@
 #include "sinks/patterns/exclusions.h"
 
 #include "log/lines.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "log/array.h"
 #include "log/hash.h"
 #include "log/io.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* merge.c: makes one layer of two, for an image that has more than a run may have (bulk.h). */
 #include "client/images/build.h"
 #include "client/images/bulk.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "sinks/exec/image/run.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
 
 #include "client/images/model.h"
 #include "client/images/oci_format.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "log/text/number.h"
 
 #include <errno.h>

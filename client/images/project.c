@@ -4,7 +4,7 @@
 #include "client/images/bulk.h"
 #include "log/io.h"
 #include "log/lines.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "sinks/patterns/private_files.h"
 
 #include <errno.h>

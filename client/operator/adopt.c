@@ -10,8 +10,8 @@
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
 #include "sinks/node/bond.h"
-#include "views/operators.h"
-#include "views/network_node.h"
+#include "views/words/operators.h"
+#include "views/network/network_node.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 #include "sinks/transfer/pin.h"
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "views/tokens.h"
 
 #include <errno.h>

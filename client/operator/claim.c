@@ -5,8 +5,8 @@
  *     dsdn claim bundle                      submits it and reports the outcome */
 #include "client/operator/operator.h"
 
-#include "views/reasons.h"
-#include "views/rewards.h"
+#include "views/words/reasons.h"
+#include "views/reports/rewards.h"
 
 #include "log/chunk_tree.h"
 #include "roles/dsdn.h"

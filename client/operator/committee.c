@@ -8,8 +8,8 @@
 #include "roles/tables.h"
 #include "roles/work/queries.h"
 #include "sinks/committee/optimistic.h"
-#include "views/committee.h"
-#include "views/slot_run.h"
+#include "views/network/committee.h"
+#include "views/reports/slot_run.h"
 #include "views/tokens.h"
 
 enum {

@@ -6,7 +6,7 @@
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
 #include "views/tokens.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 
 #include <strings.h>
 

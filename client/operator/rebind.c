@@ -7,7 +7,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>

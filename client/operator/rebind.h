@@ -4,7 +4,7 @@
 #define DSDN_CLIENT_REBIND_H
 
 #include "client/agent.h"
-#include "views/preview.h"
+#include "views/client/preview.h"
 
 struct rebinding {
     uint8_t former[32];      /* the operator so far */

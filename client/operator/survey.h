@@ -3,7 +3,7 @@
 #define DSDN_CLIENT_SURVEY_H
 
 #include "client/agent.h"
-#include "views/network.h"
+#include "views/network/network.h"
 
 enum { SURVEY_CALL_MS = 6000, SURVEY_MS = 30000 }; /* the limits for one member, and for all */
 

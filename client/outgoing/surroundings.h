@@ -9,7 +9,7 @@
 #include "client/dsdn.h"
 #include "client/outgoing/secrets.h"
 #include "sinks/patterns/exclusions.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 enum ignore_file { IGNORE_GIT, IGNORE_DOCKER, IGNORE_FILES };
 extern const char *const ignore_file_names[IGNORE_FILES];

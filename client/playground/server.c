@@ -5,7 +5,7 @@
 #include "log/io.h"
 #include "log/json_value.h"
 #include "net/loop.h"
-#include "net/server.h"
+#include "net/server/server.h"
 
 #include <errno.h>
 #include <sodium.h>

@@ -6,7 +6,7 @@
 #include "client/agent.h"
 #include "statemachine/movements.h"
 #include "views/statement.h"
-#include "views/transaction.h"
+#include "views/client/transaction.h"
 
 /* ---- replay.c ---- */
 

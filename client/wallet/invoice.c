@@ -5,7 +5,7 @@
 #include "roles/delegation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/reducers.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 #include "views/statement/meter.h"
 
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "client/wallet/history.h"
 #include "roles/rent/queries.h"
 #include "sinks/transfer/credit.h"
-#include "views/node_stats.h"
+#include "views/client/node_stats.h"
 
 struct month {
     struct statement span;

@@ -10,7 +10,7 @@
 #include "roles/governance/queries.h"
 #include "roles/registry/queries.h"
 #include "statemachine/clock.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 #include "views/address.h"
 #include "views/tokens.h"
 

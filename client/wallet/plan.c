@@ -14,8 +14,8 @@
 #include "roles/registry/queries.h"
 #include "services/host/payer.h"
 #include "statemachine/clock.h"
-#include "views/account.h"
-#include "views/reasons.h"
+#include "views/reports/account.h"
+#include "views/words/reasons.h"
 
 enum { OFFER_LEN = 16 };
 

@@ -3,7 +3,7 @@
 #define DSDN_CLIENT_WALLET_PLAN_H
 
 #include "statemachine/catalogue.h"
-#include "views/preview.h"
+#include "views/client/preview.h"
 
 /* ---- order.c ---- */
 

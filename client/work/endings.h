@@ -9,7 +9,7 @@
 
 #include "client/agent.h"
 #include "sinks/exec/answer.h"
-#include "views/report_workload.h"
+#include "views/reports/report_workload.h"
 
 #define ENDING_FALSE "false: the trial on this machine had another result"
 

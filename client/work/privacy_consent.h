@@ -4,8 +4,8 @@
  * grounds, none of which its operator can bring about:
  *
  *   - The user has named it, its operator, or `any` with --on.
- *   - The network recommends its operator: the log lists that key (views/operators.h).  Only the genesis and
- *     governance write that list, and a node has an operator only by that key's signature.
+ *   - The network recommends its operator: the log lists that key (views/words/operators.h).  Only the
+ *     genesis and governance write that list, and a node has an operator only by that key's signature.
  *   - The user has answered a question about it.  The home keeps each answer as an empty file,
  *     accepted-nodes/ID.NETWORK, for runs and services alike.  ID is an operator or a node.
  *

@@ -10,7 +10,7 @@
 #include "roles/protocol.h"
 #include "views/market/market.h"
 #include "views/tokens.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 
 enum { DEADLINE_MS = 3 * 3600000 }; /* room for three tries of the longest workload */
 

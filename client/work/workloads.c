@@ -13,7 +13,7 @@
 #include "roles/market/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/work/failure.h"
-#include "views/report_workload.h"
+#include "views/reports/report_workload.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>

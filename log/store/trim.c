@@ -1,6 +1,6 @@
 #include "log/trim.h"
 
-#include "log/store/index_rows.h"
+#include "log/store/index/index_rows.h"
 #include "log/store/store_private.h"
 
 #include <dirent.h>

@@ -1,7 +1,7 @@
 /* answer.c: which of a server's responses get the envelope, and their headers. */
 #include "net/clock.h"
 #include "net/envelope.h"
-#include "net/private.h"
+#include "net/server/private.h"
 
 #include <string.h>
 

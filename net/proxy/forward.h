@@ -1,4 +1,4 @@
-/* forward.h: passes one request of the server (net/server.h) to a stream that leads to an HTTP server, and
+/* forward.h: passes one request of the server (net/server/server.h) to a stream that leads to an HTTP server, and
  * its response back.
  *
  * Both bodies are decoded and framed anew, and flow only as fast as their reader.  The server cannot send
@@ -10,7 +10,7 @@
 #include "net/mux/mux.h"
 #include "net/mux/watch.h"
 #include "net/proxy/rewrite.h"
-#include "net/proxying.h"
+#include "net/server/proxying.h"
 
 enum {
     FORWARD_RESPONSE_MS = 10 * 60 * 1000, /* without progress, before a response begins */

@@ -5,7 +5,7 @@
 #define DSDN_NET_PROXY_MESSAGE_H
 
 #include "log/base.h"
-#include "net/head.h"
+#include "net/server/head.h"
 
 enum { MESSAGE_HEAD_MAX = 16 << 10, MESSAGE_FIELDS_MAX = 128 };
 

@@ -5,7 +5,7 @@
 
 #include "net/loop.h"
 #include "net/rate.h"
-#include "net/server.h"
+#include "net/server/server.h"
 #include "phantom/duties/duties.h"
 #include "phantom/duties/links.h"
 #include "phantom/node/download.h"

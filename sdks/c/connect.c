@@ -6,7 +6,7 @@
 #include "log/private_dir.h"
 #include "views/address.h"
 #include "views/tokens.h"
-#include "views/transaction.h"
+#include "views/client/transaction.h"
 
 #include <errno.h>
 #include <limits.h>

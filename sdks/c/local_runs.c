@@ -6,7 +6,7 @@
  * program that waits for each of its runs needs no more memory with time. */
 #include "sdks/c/private.h"
 
-#include "views/report_workload.h"
+#include "views/reports/report_workload.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* api_rewards.c: what nodes earned, receipts, and who stands how (docs/reference/http.md, "Rewards"). */
 #include "services/coordinator/api.h"
-#include "views/chain_calls.h"
-#include "views/rewards.h"
+#include "views/network/chain_calls.h"
+#include "views/reports/rewards.h"
 
 /* Rent runs on while the log is silent. */
 static uint64_t now(const struct api *a)

@@ -1,8 +1,8 @@
 /* committee_tell.c: which members are here, and what the group has signed. */
 #include "services/coordinator/committee_private.h"
 #include "sinks/committee/stand.h"
-#include "views/committee.h"
-#include "views/operators.h"
+#include "views/network/committee.h"
+#include "views/words/operators.h"
 
 #define TAKEOVER_ADVICE "use `dsdn-validator takeover` (docs/reference/key-replacement.md)"
 

@@ -7,7 +7,7 @@
 
 #include "adapters/p2p/coordinator_exchange.h"
 #include "log/sign.h"
-#include "net/server.h"
+#include "net/server/server.h"
 
 struct coordinator;
 

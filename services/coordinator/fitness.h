@@ -1,11 +1,11 @@
-/* fitness.h: what the other hosts say they can do (views/abilities.h).
+/* fitness.h: what the other hosts say they can do (views/network/abilities.h).
  *
  * Hosts ping each other (peers.h), and the response carries the record.  It is not signed, and decides
  * nothing that safety depends on: only the margins, who posts a batch, and when fallback begins. */
 #ifndef DSDN_SERVICES_COORDINATOR_FITNESS_H
 #define DSDN_SERVICES_COORDINATOR_FITNESS_H
 
-#include "views/abilities.h"
+#include "views/network/abilities.h"
 
 struct coordinator;
 

@@ -16,7 +16,7 @@
 #include "sinks/safety/safety.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/rules.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "services/coordinator/genesis_approvers.h"
 
-#include "views/consent.h"
+#include "views/reports/consent.h"
 
 #include <stdio.h>
 

@@ -1,10 +1,10 @@
 #include "services/coordinator/genesis_private.h"
 
 #include "log/reading_key.h"
-#include "net/api_token.h"
+#include "net/server/api_token.h"
 #include "services/coordinator/entries.h"
 #include "statemachine/catalogue.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 
 #include <limits.h>
 #include <stdio.h>

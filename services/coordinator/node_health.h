@@ -3,7 +3,7 @@
 #define DSDN_SERVICES_COORDINATOR_NODE_HEALTH_H
 
 #include "services/coordinator/coordinator.h"
-#include "net/server.h"
+#include "net/server/server.h"
 
 /* GET /node/{id}/health */
 void node_health_answer(struct coordinator *c, const uint8_t id[32], struct dsdn_request *r);

@@ -4,7 +4,7 @@
 #include "services/coordinator/committee_private.h"
 #include "services/coordinator/node_health.h"
 #include "services/coordinator/timetable.h"
-#include "views/network.h"
+#include "views/network/network.h"
 
 enum { CONTACTS_MAX = 1200, VALIDATORS_LISTED = 100 }; /* together they fit into VITALS_MAX */
 

@@ -2,7 +2,7 @@
 
 #include "adapters/primary.h"
 #include "log/private_dir.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "services/coordinator/mock.h"
 #include "services/host/p2p/peering.h"
 #include "services/host/placeholder.h"

@@ -3,7 +3,7 @@
 #include "services/coordinator/node_health.h"
 #include "services/host/block_time.h"
 #include "sinks/safety/drift.h"
-#include "views/network.h"
+#include "views/network/network.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* answer.c: what a gateway tells by HTTP: files, and how it is. */
-#include "net/proxying.h"
+#include "net/server/proxying.h"
 #include "services/host/pages.h"
 #include "services/gateway/meanings.h"
 #include "services/gateway/private.h"

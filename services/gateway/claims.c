@@ -1,7 +1,7 @@
 /* claims.c: POST /claims: who was promised money claims it here.  What the log would refuse is refused at
  * once, with the cause; the rest goes to the coordinator, whose answer is passed on (docs/reference/http.md, "Rewards").
  */
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "services/gateway/private.h"
 
 #include "roles/dsdn.h"

@@ -2,7 +2,7 @@
 #ifndef DSDN_SERVICES_GATEWAY_MEANINGS_H
 #define DSDN_SERVICES_GATEWAY_MEANINGS_H
 
-#include "net/error_meaning.h"
+#include "net/server/error_meaning.h"
 
 dsdn_error_meaning_fn gateway_error_meaning;
 

@@ -1,7 +1,7 @@
 /* money.c: what nodes earned, receipts, and who stands how, from the log that the gateway follows: the same answers as the
  * coordinator's (docs/reference/http.md, "Rewards"). */
-#include "views/chain_calls.h"
-#include "views/rewards.h"
+#include "views/network/chain_calls.h"
+#include "views/reports/rewards.h"
 #include "services/gateway/private.h"
 
 uint64_t money_now(const struct gateway *p)

@@ -19,7 +19,7 @@
 #include "sinks/buckets/fill.h"
 #include "sinks/files/renewal.h"
 #include "sinks/transfer/credit.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 #include "views/tokens.h"
 
 #include <sys/param.h>

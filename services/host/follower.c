@@ -21,7 +21,7 @@
 #include "statemachine/state_dir.h"
 #include "views/catalogues.h"
 #include "statemachine/settled.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -46,7 +46,7 @@ struct follower_options {
     bool any_catalogue; /* false: the program reads the tables of the default catalogue (views/catalogues.h) */
     bool compares_roots; /* the owner does so, in place of declared_root.h */
     struct dsdn_origin header; /* a header that a coordinator supplied before the follower was reopened; height 0: none */
-    const char *history_from;  /* a copy of the history, as a further source of heights (adapters/days/copy.h); may be NULL */
+    const char *history_from;  /* a copy of the history, as a further source of heights (adapters/days/keep/copy.h); may be NULL */
     bool keeps_proofs;         /* of all heights, in dir/proofs, although it has no peers */
     const struct dsdn_lines *lines; /* needed for either */
     bool keep_direct;          /* keep forced-inclusion transactions, to put them into batches (statemachine/follow.h) */

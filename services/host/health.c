@@ -4,7 +4,7 @@
 #include "log/text/paths.h"
 #include "net/service.h"
 #include "statemachine/state_spill.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "services/host/invitation.h"
 
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 
 #include <sodium.h>
 

@@ -6,7 +6,7 @@
 #ifndef DSDN_SERVICES_HOST_INVITATION_H
 #define DSDN_SERVICES_HOST_INVITATION_H
 
-#include "adapters/p2p/word.h"
+#include "adapters/tickets/word.h"
 #include "log/sign.h"
 #include "log/source.h"
 

@@ -14,7 +14,7 @@ bool host_is_light(const struct host *h);
 int host_light_standby(struct host *h, struct dsdn_error *error);
 
 /* A request waits until the state has the batches that were known when it arrived.  If the log takes long to
- * catch up, one for a single file goes on as `outdated` (net/server.h), and others are refused in the end. */
+ * catch up, one for a single file goes on as `outdated` (net/server/server.h), and others are refused in the end. */
 enum host_admission { HOST_ADMITS, HOST_HOLDS, HOST_REFUSES };
 enum host_admission host_light_admission(const struct host *h, struct dsdn_request *r, bool is_for_one_file);
 

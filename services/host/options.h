@@ -32,7 +32,7 @@ struct host_options {
     const char *fallback;    /* fallback layers; NULL: those that a coordinator reports */
     const char *coordinator; /* URLs, separated by commas; NULL: none */
     const char *trusted;     /* ROOT:FILE: a checkpoint to start from; NULL: the genesis */
-    const char *history_from; /* a copy of the history (adapters/days/copy.h); NULL: none */
+    const char *history_from; /* a copy of the history (adapters/days/keep/copy.h); NULL: none */
     uint64_t pin_height;     /* a trusted Celestia header; 0: the one in the genesis */
     uint8_t pin_hash[32];
     uint64_t poll_ms;       /* between requests for Celestia's newest block */

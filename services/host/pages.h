@@ -4,7 +4,7 @@
 #define DSDN_SERVICES_HOST_PAGES_H
 
 #include "services/host/health.h"
-#include "net/server.h"
+#include "net/server/server.h"
 
 #define PAGE_METRICS_TYPE "application/openmetrics-text; version=1.0.0; charset=utf-8"
 

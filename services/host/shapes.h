@@ -5,7 +5,7 @@
 /* A group of counters, which docs/reference/metrics.md names. */
 #define SHAPE_FIGURES "{*:integer}"
 
-/* ---- views/rewards.c and views/chain_calls.c ---- */
+/* ---- views/reports/rewards.c and views/network/chain_calls.c ---- */
 
 #define SHAPE_SUM   "{units:decimal count:integer}"
 #define SHAPE_STORY "story:[{step:string time_ms:decimal? message_id:string message_en:string}]"
@@ -26,7 +26,7 @@
     "banned_until_ms:decimal? cooldown_until_ms:decimal? faults:integer? convictions:integer? slashed:decimal? " \
     "barred_until_ms:decimal?} details:{address:hex}"
 
-/* ---- views/account.c ---- */
+/* ---- views/reports/account.c ---- */
 
 #define SHAPE_HEAD                                                                                           \
     "head:{sequence:integer|null time_ms:integer governance:boolean market:boolean ledger:boolean? "         \

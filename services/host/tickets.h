@@ -3,7 +3,7 @@
 #ifndef DSDN_SERVICES_HOST_TICKETS_H
 #define DSDN_SERVICES_HOST_TICKETS_H
 
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 #include "sinks/join/signers.h"
 
 struct checkpoints;

@@ -8,7 +8,7 @@
 #include "statemachine/nonces.h"
 #include "statemachine/references.h"
 #include "statemachine/system.h"
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 #define DSDN_SERVICES_LEDGER_CHANGE_INDEX_H
 
 #include "log/source.h"
-#include "views/selection.h"
+#include "views/lists/selection.h"
 
 struct indexed_change {
     uint32_t table;

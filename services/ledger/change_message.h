@@ -6,7 +6,7 @@
 
 #include "services/ledger/change_files.h"
 #include "statemachine/engine.h"
-#include "views/selection.h"
+#include "views/lists/selection.h"
 
 /* Writes the members that follow change_message_begin, for the batch that was just applied. */
 int change_message_write(struct dsdn_text *t, struct dsdn_buffer *index, const struct dsdn_engine *e,

@@ -10,7 +10,7 @@
 #include "log/json_value.h"
 #include "log/source.h"
 #include "services/ledger/change_files.h"
-#include "views/selection.h"
+#include "views/lists/selection.h"
 
 struct ledger;
 

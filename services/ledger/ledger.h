@@ -25,7 +25,7 @@
 #include "services/ledger/ledger_vouching.h"
 #include "services/ledger/ledger_waiting.h"
 #include "services/ledger/outcomes.h"
-#include "views/row_answer.h"
+#include "views/lists/row_answer.h"
 #include "services/sequencer/sequencer.h"
 #include "sinks/publish/ledger_hooks.h"
 

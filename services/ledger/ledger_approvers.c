@@ -3,7 +3,7 @@
 #include "services/ledger/ledger.h"
 #include "sinks/publish/approver_options.h"
 #include "statemachine/rules.h"
-#include "views/consent.h"
+#include "views/reports/consent.h"
 
 static const struct approver_options *options_of(const struct ledger *l)
 {

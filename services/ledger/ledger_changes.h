@@ -8,7 +8,7 @@
 #define DSDN_SERVICES_LEDGER_LEDGER_CHANGES_H
 
 #include "net/lines.h"
-#include "net/server.h"
+#include "net/server/server.h"
 #include "services/ledger/change_files.h"
 #include "statemachine/engine.h"
 

@@ -7,9 +7,9 @@
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_DOORS_H
 #define DSDN_SERVICES_LEDGER_LEDGER_DOORS_H
 
-#include "net/api_token.h"
+#include "net/server/api_token.h"
 #include "net/lines.h"
-#include "net/server.h"
+#include "net/server/server.h"
 
 struct ledger;
 

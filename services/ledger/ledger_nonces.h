@@ -14,7 +14,7 @@
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_NONCES_H
 #define DSDN_SERVICES_LEDGER_LEDGER_NONCES_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 #include "statemachine/engine.h"
 
 struct ledger;

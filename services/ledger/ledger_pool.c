@@ -1,7 +1,7 @@
 #include "services/ledger/ledger_pool.h"
 
 #include "log/small_file.h"
-#include "net/event_history.h"
+#include "net/server/event_history.h"
 #include "services/ledger/ledger.h"
 #include "sinks/exec/ledger/fuel.h"
 #include "sinks/publish/pool_ledger.h"

@@ -20,7 +20,7 @@
 #define DSDN_SERVICES_LEDGER_LEDGER_PRECONFIRM_H
 
 #include "net/lines.h"
-#include "net/server.h"
+#include "net/server/server.h"
 #include "sinks/publish/open_batch.h"
 
 struct ledger;

@@ -1,7 +1,7 @@
 #include "services/ledger/ledger_proofs.h"
 
 #include "adapters/days/checkpoints.h"
-#include "adapters/days/recent.h"
+#include "adapters/days/read/recent.h"
 #include "adapters/p2p/heights.h"
 #include "services/ledger/ledger.h"
 #include "sinks/gateway/http.h"

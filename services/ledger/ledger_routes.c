@@ -1,8 +1,8 @@
 /* ledger_routes.c: what a client that submits asks a ledger's sequencer, and what all of its routes share. */
 #include "services/ledger/ledger.h"
 
-#include "net/request_parts.h"
-#include "views/consent.h"
+#include "net/server/request_parts.h"
+#include "views/reports/consent.h"
 
 #include <assert.h>
 #include <stdlib.h>

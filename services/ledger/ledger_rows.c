@@ -1,7 +1,7 @@
-/* ledger_rows.c: GET /row and /rows, from the newest state (views/row_answer.h).  A page by an index walks
- * that index.  Tables have no order by key, so the first such page after a batch sorts the table, and later
- * ones search that list.  The preconfirmed state changes with every turn, so there each page sorts, and only
- * a small table. */
+/* ledger_rows.c: GET /row and /rows, from the newest state (views/lists/row_answer.h).  A page by an index
+ * walks that index.  Tables have no order by key, so the first such page after a batch sorts the table, and
+ * later ones search that list.  The preconfirmed state changes with every turn, so there each page sorts, and
+ * only a small table. */
 #include "services/ledger/ledger.h"
 
 enum { TABLE_NAME }; /* a parameter of the routes */

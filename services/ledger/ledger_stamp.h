@@ -5,7 +5,7 @@
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_STAMP_H
 #define DSDN_SERVICES_LEDGER_LEDGER_STAMP_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 
 struct ledger;
 struct dsdn_engine;

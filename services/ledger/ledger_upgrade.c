@@ -5,7 +5,7 @@
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/undo.h"
-#include "views/consent.h"
+#include "views/reports/consent.h"
 #include "views/ledger_rules.h"
 
 #include <stdio.h>

@@ -15,7 +15,7 @@
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_VOUCHING_H
 #define DSDN_SERVICES_LEDGER_LEDGER_VOUCHING_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 #include "services/ledger/declared_roots.h"
 #include "views/rule_changes.h"
 

@@ -1,7 +1,7 @@
 /* ledger_waiting.c: the open responses, and their passes over their waiters. */
 #include "services/ledger/waiting_private.h"
 
-#include "net/expendable.h"
+#include "net/server/expendable.h"
 
 #include <assert.h>
 

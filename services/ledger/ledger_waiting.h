@@ -23,7 +23,7 @@
 #ifndef DSDN_SERVICES_LEDGER_LEDGER_WAITING_H
 #define DSDN_SERVICES_LEDGER_LEDGER_WAITING_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 
 struct ledger;
 

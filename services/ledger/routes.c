@@ -1,5 +1,5 @@
 /* routes.c: every route of a ledger, with its description for /openapi.json. */
-#include "adapters/days/recent.h"
+#include "adapters/days/read/recent.h"
 #include "services/ledger/ledger.h"
 #include "services/ledger/ledger_upgrade.h"
 #include "services/sequencer/pages.h"

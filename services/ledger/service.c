@@ -2,7 +2,7 @@
 #include "services/ledger/service.h"
 
 #include "services/ledger/ledger.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 #include "views/catalogues.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* waiting_request.c: a request of POST /transactions, from its arrival to the head of its response. */
 #include "services/ledger/waiting_private.h"
 
-#include "net/expendable.h"
-#include "net/request_parts.h"
+#include "net/server/expendable.h"
+#include "net/server/request_parts.h"
 #include "sinks/publish/pool_ledger.h"
 
 #include <assert.h>

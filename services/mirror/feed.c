@@ -4,7 +4,7 @@
 #include "log/batch.h"
 #include "statemachine/checkpoint.h"
 #include "views/catalogues.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 #include <errno.h>
 #include <sys/random.h>

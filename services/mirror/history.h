@@ -1,9 +1,9 @@
-/* history.h: the history of views/log_history.h in the tables of sinks/mirror/history.h. */
+/* history.h: the history of views/lists/log_history.h in the tables of sinks/mirror/history.h. */
 #ifndef DSDN_SERVICES_MIRROR_HISTORY_H
 #define DSDN_SERVICES_MIRROR_HISTORY_H
 
 #include "sinks/mirror/history.h"
-#include "views/log_history.h"
+#include "views/lists/log_history.h"
 
 struct mirror_history {
     struct dsdn_mirror_history tables;

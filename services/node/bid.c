@@ -1,7 +1,7 @@
 /* bid.c: the operator's options for auctions, and what the node says about its bids. */
 #include "services/node/private.h"
 
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "views/tokens.h"
 
 #include <stdio.h>

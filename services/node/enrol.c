@@ -7,8 +7,8 @@
 #include "roles/dsdn.h"
 #include "services/host/p2p/reach.h"
 #include "services/host/tracker.h"
-#include "views/network_node.h"
-#include "views/operators.h"
+#include "views/network/network_node.h"
+#include "views/words/operators.h"
 
 #include <errno.h>
 #include <stdio.h>

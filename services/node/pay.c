@@ -1,6 +1,6 @@
 /* pay.c: what the operator hears of his pay.  The node collects and claims by itself (sinks/node/pay.c). */
 #include "views/tokens.h"
-#include "views/rewards.h"
+#include "views/reports/rewards.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/queries.h"
 #include "services/node/private.h"

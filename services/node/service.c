@@ -2,7 +2,7 @@
 #include "services/node/service_instance.h"
 
 #include "log/private_dir.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "net/proxy/destinations.h"
 #include "net/rpc/services.h"
 #include "roles/book/queries.h"

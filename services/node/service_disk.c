@@ -6,7 +6,7 @@
 #include "services/node/service_instance.h"
 
 #include "log/private_dir.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "log/typed.h"
 #include "services/node/service_changes.h"
 

@@ -2,7 +2,7 @@
 #include "services/node/service_changes.h"
 
 #include "log/private_dir.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/duties/tier.h"

@@ -9,7 +9,7 @@
 #ifndef DSDN_SERVICES_S3_API_H
 #define DSDN_SERVICES_S3_API_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 #include "net/workers.h"
 #include "sinks/buckets/space.h"
 #include "sinks/s3/access.h"

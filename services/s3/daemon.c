@@ -3,7 +3,7 @@
 #include "services/s3/daemon_private.h"
 
 #include "log/array.h"
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "log/text/node_url.h"
 #include "log/text/plural.h"
 #include "net/service.h"

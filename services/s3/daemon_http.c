@@ -1,7 +1,7 @@
 /* daemon_http.c: the gateway's listener, its access keys, and what happens to a request before the API sees it. */
 #include "services/s3/daemon_private.h"
 
-#include "net/expendable.h"
+#include "net/server/expendable.h"
 #include "net/link/ip.h"
 #include "services/host/control/space_http.h"
 #include "services/host/light_host.h"

@@ -2,7 +2,7 @@
 #include "services/s3/task.h"
 
 #include "net/clock.h"
-#include "net/expendable.h"
+#include "net/server/expendable.h"
 #include "sinks/buckets/tails.h"
 #include "sinks/buckets/versions.h"
 

@@ -1,10 +1,10 @@
-/* condition.h: what this host can do (views/abilities.h), judged by its Celestia account, its disk, its
- * history and its health. */
+/* condition.h: what this host can do (views/network/abilities.h), judged by its Celestia account, its disk,
+ * its history and its health. */
 #ifndef DSDN_SERVICES_SEQUENCER_CONDITION_H
 #define DSDN_SERVICES_SEQUENCER_CONDITION_H
 
 #include "services/host/disk_trend.h"
-#include "views/abilities.h"
+#include "views/network/abilities.h"
 
 struct health;
 struct sequencer;

@@ -2,7 +2,7 @@
 #ifndef DSDN_SERVICES_SEQUENCER_INTAKE_H
 #define DSDN_SERVICES_SEQUENCER_INTAKE_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 #include "sinks/publish/pool.h"
 
 struct sequencer;

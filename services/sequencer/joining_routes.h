@@ -2,7 +2,7 @@
 #ifndef DSDN_SERVICES_SEQUENCER_JOINING_ROUTES_H
 #define DSDN_SERVICES_SEQUENCER_JOINING_ROUTES_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 
 struct sequencer;
 

@@ -5,9 +5,9 @@
 #include "log/reading_key.h"
 #include "services/host/service.h"
 #include "log/key_file.h"
-#include "net/event_history.h"
+#include "net/server/event_history.h"
 #include "net/service.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>

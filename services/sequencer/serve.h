@@ -2,7 +2,7 @@
 #ifndef DSDN_SERVICES_SEQUENCER_SERVE_H
 #define DSDN_SERVICES_SEQUENCER_SERVE_H
 
-#include "net/events.h"
+#include "net/server/events.h"
 #include "services/host/openapi.h"
 #include "services/sequencer/intake.h"
 #include "sinks/publish/publisher.h"

@@ -1,8 +1,8 @@
-/* serve.h: connects the requests of net/server.h to gateway.h and site.h. */
+/* serve.h: connects the requests of net/server/server.h to gateway.h and site.h. */
 #ifndef DSDN_SINKS_GATEWAY_SERVE_H
 #define DSDN_SINKS_GATEWAY_SERVE_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 #include "sinks/gateway/site.h"
 
 /* serve_ask reads the address and the conditional headers of a request. */

@@ -1,6 +1,6 @@
 #include "sinks/gateway/service_proxy.h"
 
-#include "net/proxying.h"
+#include "net/server/proxying.h"
 #include "sinks/gateway/limit.h"
 #include "sinks/gateway/site_kind.h"
 #include "sinks/gateway/upstream.h"

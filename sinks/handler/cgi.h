@@ -3,7 +3,7 @@
 #define DSDN_SINKS_HANDLER_CGI_H
 
 #include "log/json.h"
-#include "net/head.h"
+#include "net/server/head.h"
 
 #define CGI_PREFIX "/api"
 enum { CGI_VARIABLES_MAX = 128, CGI_HEAD_MAX = 8192, CGI_FIELDS_MAX = 32 };

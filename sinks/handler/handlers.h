@@ -12,7 +12,7 @@
 #ifndef DSDN_SINKS_HANDLER_HANDLERS_H
 #define DSDN_SINKS_HANDLER_HANDLERS_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 #include "net/workers.h"
 #include "sinks/gateway/site.h"
 

@@ -1,7 +1,7 @@
 #include "sinks/images/cache.h"
 
 #include "log/private_dir.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <dirent.h>
 #include <errno.h>

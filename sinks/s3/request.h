@@ -2,7 +2,7 @@
 #ifndef DSDN_SINKS_S3_REQUEST_H
 #define DSDN_SINKS_S3_REQUEST_H
 
-#include "net/head.h"
+#include "net/server/head.h"
 #include "sinks/s3/errors.h"
 
 enum { S3_KEY_MAX = 1024, S3_PARAMS_MAX = 64 };

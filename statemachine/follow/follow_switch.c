@@ -4,7 +4,7 @@
  * if DIR is missing or empty, and otherwise a leftover that the next switch removes. */
 #include "statemachine/follow/follow_internal.h"
 
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -8,7 +8,7 @@
 #include "statemachine/state/reshape.h"
 #include "statemachine/state/ring_internal.h"
 #include "statemachine/state/journal_layout.h"
-#include "statemachine/state/memory_files.h"
+#include "statemachine/state/pages/memory_files.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
 #include "statemachine/state/tree_layout.h"

@@ -1,8 +1,8 @@
 /* Proofs of heights that a reader makes, and their audit without a network. */
 #include "tests/support/reader_util.h"
 
-#include "adapters/celestia/keep.h"
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/keep.h"
+#include "adapters/celestia/verify/proof.h"
 #include "tests/support/archive_fixture.h"
 #include "tests/support/proof_chain.h"
 #include "tests/support/proof_audit.h"

@@ -4,7 +4,7 @@
 #include "tests/support/scale.h"
 #include "tests/support/scratch.h"
 
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/proof.h"
 
 /* From a pin at the beginning, in the middle and at the end, from the node's head, with one height ahead and
  * many: always the same. */

@@ -2,8 +2,8 @@
 #include "tests/support/celestia_headers.h"
 
 #include "adapters/celestia/json_objects.h"
-#include "adapters/celestia/protobuf.h"
-#include "adapters/celestia/zip215.h"
+#include "adapters/celestia/verify/protobuf.h"
+#include "adapters/celestia/verify/zip215.h"
 
 /* ---- Protocol Buffers ------------------------------------------------------------------------------ */
 

@@ -2,7 +2,7 @@
 #include "tests/support/celestia_headers.h"
 
 #include "adapters/celestia/json_objects.h"
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 
 static const struct dsdn_light_options options = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT};
 static const struct dsdn_celestia_time soon = {EPOCH + 100000, 0};

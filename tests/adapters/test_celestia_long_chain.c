@@ -1,5 +1,5 @@
 /* The remembered header hashes of a chain that is longer than they can be. */
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
 #include "tests/support/celestia_util.h"
 #include "tests/support/scale.h"
 
-#include "adapters/celestia/commitment.h"
-#include "adapters/celestia/merkle.h"
+#include "adapters/celestia/verify/commitment.h"
+#include "adapters/celestia/verify/merkle.h"
 #include "log/hash.h"
 
 /* ---- trees ---- */

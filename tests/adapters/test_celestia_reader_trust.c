@@ -1,5 +1,5 @@
 /* Whom the reader believes: lies of a node, witnesses, pins, the clock, and what an earlier run verified. */
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "adapters/celestia/reader_private.h"
 #include "tests/support/reader_util.h"
 #include "tests/support/scratch.h"

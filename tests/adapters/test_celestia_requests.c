@@ -5,7 +5,7 @@
 /* The Celestia reader, request by request and under an exact clock.  A devnet in this process answers for the
  * nodes a and b and the cross-check node w. */
 #include "adapters/celestia/reader_private.h"
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/step.h"
 #include "adapters/celestia/submit.h"
 #include "tests/support/devnet_rpc.h"
 #include "tests/support/http_script.h"

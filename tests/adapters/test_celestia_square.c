@@ -3,7 +3,7 @@
 #include "tests/support/celestia_json.h"
 #include "tests/support/fail_nth.h"
 
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 #include "adapters/celestia/layout.h"
 #include "adapters/celestia/leopard.h"
 #include "adapters/celestia/square.h"

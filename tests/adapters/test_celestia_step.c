@@ -1,9 +1,9 @@
 /* Steps as peers exchange them: what is read from them, what is refused, and when two validator sets count as close. */
 #include "tests/support/proof_chain.h"
 
-#include "adapters/celestia/chain.h"
-#include "adapters/celestia/proof_format.h"
-#include "adapters/celestia/protobuf.h"
+#include "adapters/celestia/verify/chain.h"
+#include "adapters/celestia/verify/proof_format.h"
+#include "adapters/celestia/verify/protobuf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

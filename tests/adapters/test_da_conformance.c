@@ -7,7 +7,7 @@
 #include "net/clock.h"
 #include "net/link/identity.h"
 #include "net/rpc/carrier.h"
-#include "net/server.h"
+#include "net/server/server.h"
 #include "tests/support/devnet_util.h"
 #include "tests/support/witness_util.h"
 

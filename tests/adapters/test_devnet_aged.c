@@ -2,7 +2,7 @@
 #include "tests/support/devnet_rpc.h"
 
 #include "adapters/celestia/json_rpc.h"
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/proof.h"
 
 #include <stdio.h>
 #include <unistd.h>

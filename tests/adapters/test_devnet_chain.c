@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 #include "adapters/devnet/fault.h"
 #include "adapters/devnet/node.h"
 #include "tests/support/celestia_util.h"

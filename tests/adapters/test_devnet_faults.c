@@ -3,7 +3,7 @@
 
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/json_rpc.h"
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 
 static uint64_t fault(const char *object)
 {

@@ -1,7 +1,7 @@
 /* The parameters, limits and injected faults of single methods of the devnet (docs/reference/devnet.md). */
 #include "tests/support/devnet_rpc.h"
 
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 #include "log/hash.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))

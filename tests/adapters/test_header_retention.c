@@ -1,7 +1,7 @@
 /* The file of verified header hashes stays small when old heights are released, and keeps what a restart needs. */
 #include "tests/support/scratch.h"
 
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "log/hash.h"
 
 enum { RELEASE_EVERY = 256, UNSETTLED = 600, RECORD_LEN = 48, FIXED_LEN = 64, MANY = 6 * DSDN_CHAIN_MARGIN };

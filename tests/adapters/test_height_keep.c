@@ -1,8 +1,8 @@
 /* link: --wrap=dsdn_archive_append_blob */
-/* The sections that a height adds to an archive (adapters/celestia/keep.h). */
+/* The sections that a height adds to an archive (adapters/celestia/verify/keep.h). */
 #include "tests/support/scratch.h"
 
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "log/batch.h"
 #include "tests/support/fail_call.h"
 

@@ -1,6 +1,6 @@
 /* link: --wrap=dsdn_archive_append_blob */
 /* Copying heights into an archive, with a scripted reader and clock in place of the real ones. */
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "adapters/celestia/reader.h"
 #include "adapters/primary_proof.h"
 #include "net/clock.h"

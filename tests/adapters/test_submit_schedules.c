@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 #include "adapters/celestia/submit.h"
 #include "adapters/primary.h"
 #include "tests/support/random.h"

@@ -11,7 +11,7 @@
 #include "roles/governance/queries.h"
 #include "services/host/host.h"
 #include "views/address.h"
-#include "views/proposals.h"
+#include "views/reports/proposals.h"
 #include "roles/duty/queries.h"
 
 enum { ERIN = 9, BLOCK_MS = 2000, NOTICE = 500, TEXT_CAP = 1 << 15 };

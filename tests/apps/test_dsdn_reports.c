@@ -33,7 +33,7 @@
 #include "client/work/workloads.h"
 #include "views/market/market.h"
 #include "views/statement.h"
-#include "views/wallet.h"
+#include "views/client/wallet.h"
 
 INSTEAD(int, report_market_list, (const struct report *r, enum market_list list, const uint8_t *id, ERROR))
 {

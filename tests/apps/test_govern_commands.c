@@ -14,7 +14,7 @@
 #include "roles/receipts/queries.h"
 #include "services/host/host.h"
 #include "views/address.h"
-#include "views/proposals.h"
+#include "views/reports/proposals.h"
 #include "roles/duty/queries.h"
 
 static void nothing_is_signed_without_consent(void **unused)

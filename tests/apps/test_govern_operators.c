@@ -10,7 +10,7 @@
 
 #include "client/events.h"
 #include "sinks/publish/signing_request.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 #include "tests/support/listed_util.h"
 
 #include <sodium.h>

@@ -7,7 +7,7 @@
 
 #include "apps/dsdn/language.c" /* NOLINT(bugprone-suspicious-include): its table is looked at */
 #include "log/io.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 #include <glob.h>
 
@@ -102,7 +102,7 @@ static void all_translated(void **state)
 {
     static const char *const patterns[] = {DSDN_SOURCE_DIR "/apps/dsdn/*.c", DSDN_SOURCE_DIR "/client/*.c", DSDN_SOURCE_DIR "/client/[cdmow]*/*.c",
                                            DSDN_SOURCE_DIR "/client/[bf][ui]*/*.c", DSDN_SOURCE_DIR "/client/deploy/*/*.c",
-                                           DSDN_SOURCE_DIR "/views/report*.c", DSDN_SOURCE_DIR "/views/tiers/report.c"};
+                                           DSDN_SOURCE_DIR "/views/[cnr]*/report*.c", DSDN_SOURCE_DIR "/views/tiers/report.c"};
     (void)state;
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
         glob_t files;
@@ -113,7 +113,7 @@ static void all_translated(void **state)
         globfree(&files);
         assert_true(found > 10);
     }
-    assert_true(all_known(DSDN_SOURCE_DIR "/views/report_placement.c", "] = \"") > 10);
+    assert_true(all_known(DSDN_SOURCE_DIR "/views/client/report_placement.c", "] = \"") > 10);
     assert_true(all_known(DSDN_SOURCE_DIR "/roles/authority/decline.c", "] = \"") > 5);
     assert_true(all_known(DSDN_SOURCE_DIR "/sinks/files/upload_say.c", "in(\"") > 10);
 }

@@ -9,9 +9,9 @@
 
 #include "tests/audit/odd_mirror.h"
 
-#include "adapters/days/writer.h"
+#include "adapters/days/keep/writer.h"
 #include "adapters/devnet/server.h"
-#include "audit/heights/peers.h"
+#include "audit/heights/peers/peers.h"
 #include "net/clock.h"
 #include "services/host/p2p/proof_files.h"
 #include "tests/support/fail_call.h"

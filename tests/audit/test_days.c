@@ -10,9 +10,9 @@
 #include "tests/audit/commands/rig.h"
 #include "tests/audit/odd_mirror.h"
 
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "adapters/celestia/recorder.h"
-#include "adapters/days/writer.h"
+#include "adapters/days/keep/writer.h"
 #include "net/clock.h"
 
 /* A day has 72 heights.  Every tenth height has a step, and every fifth a batch.  From RIVALS on, the batch of every tenth is replaced

@@ -3,7 +3,7 @@
 
 #include "tests/audit/commands/rig.h"
 
-#include "adapters/days/writer.h"
+#include "adapters/days/keep/writer.h"
 #include "audit/heights/signed_headers.h"
 
 /* Batch N is posted at height N + 3, with the origin N + 2.  A day has twelve heights. */

@@ -5,7 +5,7 @@
 
 #include "adapters/devnet/store.h"
 #include "audit/copies/log_output.h"
-#include "net/event_history.h"
+#include "net/server/event_history.h"
 #include "sinks/committee/keyring.h"
 #include "sinks/publish/journal.h"
 #include "tests/support/chain_util.h"

@@ -9,7 +9,7 @@
 #include "tests/audit/commands/rig.h"
 #include "tests/support/fail_call.h"
 
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
 #include "audit/tools/doctor.h"

@@ -2,7 +2,7 @@
 #include "audit/derive/celestia.h"
 #include "audit/heights/proof_source.h"
 
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/keep.h"
 #include "log/archive.h"
 #include "services/host/p2p/proof_files.h"
 #include "tests/support/spoil_votes.h"

@@ -3,7 +3,7 @@
 
 #include "audit/audit.h"
 #include "views/catalogues.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 static void prints(int (*command)(const struct audit_options *, struct dsdn_error *), struct audit_options o, int code,
                    const char *part)

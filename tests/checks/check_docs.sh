@@ -92,7 +92,7 @@ while IFS=: read -r file line path; do
     [ -e "${path#?}" ] || fail "$file:$line: ${path#?} does not exist"
 done < <(grep -rnoIE --exclude='*.md' --exclude-dir=released --exclude-dir=node_modules \
     '[^a-z]docs/[A-Za-z0-9_/-]+\.(md|json|[ch1])\b' "${folders[@]}" CMakeLists.txt .env.mainnet.example |
-    grep -v '^adapters/celestia/nmt\.h:') # cites a page of another project
+    grep -v '^adapters/celestia/verify/nmt\.h:') # cites a page of another project
 
 while IFS=: read -r file line _; do
     fail "$file:$line: this must say that it is not compliance-grade"

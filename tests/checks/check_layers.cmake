@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 4.4)
 # Checks the architecture (docs/explanation/architecture.md): the direction of includes, who may use threads, and who may name
 # Celestia's client.  A folder may include itself and what is listed for it.  Headers in a subfolder
-# of log/ or statemachine/ are private to that subfolder.
+# of log/ or statemachine/ are private to that subfolder, with all folders below it.
 set(allowed_log)
 set(allowed_net log)
 set(allowed_adapters log net)
@@ -33,12 +33,13 @@ set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 # the engine's fork-join; the chunk store, the sandbox, a file's hashes, the syncing of packs and the spool's mirror; the thread of an SDK handle;
 # Phantom's proof of work and its miner; the guest of a virtual machine, and its disk; a ledger's index of outcomes, which the loop reads while a job writes it;
 # the verifier's replacement of POSIX threads, and its table for CRC-32C.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/(include/|threads\\.c|portable/crc32c\\.c)|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|services/ledger/outcome_file\\.c|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+set(threads "^(net/(workers|channel/channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/(include/|threads\\.c|portable/crc32c\\.c)|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|services/ledger/outcome_file\\.c|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 # A service includes no other, apart from the host.  These two also embed the sequencer.
 set(sequencer_owners services/coordinator services/ledger)
 set(private_rooms log statemachine)
+set(inner_room "^((log|statemachine)/[a-z0-9_]+)/.*")
 # Features (the lines of roles/modules.def) see each other through queries.h, effects.h and price.h only.
 file(STRINGS ${SOURCE_DIR}/roles/modules.def features REGEX "^#include DSDN_OF")
 string(REGEX REPLACE "#include DSDN_OF.([a-z_]+)." "roles/\\1" features "${features}")
@@ -51,6 +52,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
   endif()
   foreach(source ${sources})
     get_filename_component(room ${source} DIRECTORY)
+    string(REGEX REPLACE "${inner_room}" "\\1" room "${room}")
     if(source MATCHES "^phantom/([a-z]+)/")
       set(allowed_phantom ${phantom_${CMAKE_MATCH_1}})
       list(FIND phantom_parts ${CMAKE_MATCH_1} rank)
@@ -65,6 +67,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
       string(REGEX REPLACE "^[^\"]*\"([^\"]*)\".*$" "\\1" path "${line}")
       string(REGEX REPLACE "/.*$" "" target "${path}")
       get_filename_component(target_room ${path} DIRECTORY)
+      string(REGEX REPLACE "${inner_room}" "\\1" target_room "${target_room}")
       if(folder STREQUAL "phantom" AND path MATCHES "^phantom/([a-z]+)/")
         list(FIND phantom_parts ${CMAKE_MATCH_1} target_rank)
         if(target_rank GREATER rank OR target_rank LESS 0 OR (room STREQUAL "phantom/dag" AND NOT target_room STREQUAL room))
@@ -80,9 +83,9 @@ foreach(folder log net adapters statemachine roles sinks views services client s
         list(APPEND bad "${source}: includes ${path}, which belongs to another service")
       elseif(path MATCHES "^services/.*private.h$" AND NOT target_room STREQUAL room)
         list(APPEND bad "${source}: includes ${path}, which is private to its service")
-      elseif(target_room STREQUAL "adapters/celestia" AND NOT source MATCHES "${celestia}")
+      elseif(target_room MATCHES "^adapters/celestia(/|$)" AND NOT source MATCHES "${celestia}")
         list(APPEND bad "${source}: includes ${path}: use the DA interface, adapters/da.h")
-      elseif(path MATCHES "^(log/text/[a-z0-9_]+|log/store/(remove_tree|suspend)|log/archive/in_place|log/codec/(batch_form|filter_warning)|log/timing/block_time|log/fork_choice/candidate_header|statemachine/follow/(owned_height|publishers|second_copy)|statemachine/engine/(books|changed_rows|choose|excerpt|hooks|meter|migrated|nonces|pause|print|reducer_check|rule_watch)|statemachine/state/(sparse|fork_join|tree_fill|reshape|undo_log)).h$") # shared, but not installed
+      elseif(path MATCHES "^(log/text/[a-z0-9_]+|log/system/env_file|log/store/system/(remove_tree|suspend)|log/archive/in_place|log/codec/(batch_form|filter_warning)|log/timing/block_time|log/fork_choice/candidate_header|statemachine/follow/(owned_height|publishers|second_copy)|statemachine/engine/(books|changed_rows|choose|excerpt|hooks|meter|migrated|nonces|pause|print|reducer_check|rule_watch)|statemachine/state/(sparse|fork_join|tree_fill|reshape|undo_log)).h$") # shared, but not installed
       elseif(target_room STREQUAL "log/lists") # installed
       elseif(folder STREQUAL "verifier" AND target_room MATCHES "^(log/hash|statemachine/state)$") # it replaces parts of them
       elseif(target IN_LIST private_rooms AND NOT target_room STREQUAL target AND NOT target_room STREQUAL room)

@@ -19,7 +19,7 @@
 #include "roles/work/queries.h"
 #include "sinks/committee/optimistic.h"
 #include "sinks/files/make.h"
-#include "views/committee.h"
+#include "views/network/committee.h"
 
 enum { SCRIPT_MAX = 8, NO_CONNECTION = 0, NO_RESPONSE = 1, FAUCET = DAVE };
 

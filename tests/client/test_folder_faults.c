@@ -3,7 +3,7 @@
  --wrap=flock --wrap=clock_ticks
  --wrap=folder_screen --wrap=folder_file_of_entry --wrap=bucket_prefetch --wrap=poll */
 /* client/folders/ when system calls fail, when files change under it, and at the limits of names. */
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "net/clock.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"

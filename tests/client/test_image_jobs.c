@@ -15,7 +15,7 @@
 
 #include "client/catalog/publish.h"
 #include "client/images/javascript.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <sys/stat.h>
 

@@ -18,7 +18,7 @@
 #include "tests/support/fail_call.h"
 #include "tests/support/newest.h"
 #include "tests/support/scratch.h"
-#include "views/wallet.h"
+#include "views/client/wallet.h"
 
 #include <ctype.h>
 

@@ -5,7 +5,7 @@
  * A block that verifies is given to light verification as an anchor, and below and above itself. */
 #include "tests/fuzz/fuzz.h"
 
-#include "adapters/celestia/light.h"
+#include "adapters/celestia/verify/light.h"
 #include "log/hash.h"
 
 #include <sodium.h>

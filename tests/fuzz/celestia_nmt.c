@@ -5,7 +5,7 @@
  * must be true: the shares are all of the namespace, or it has none. */
 #include "tests/fuzz/fuzz.h"
 
-#include "adapters/celestia/namespace_data.h"
+#include "adapters/celestia/verify/namespace_data.h"
 
 enum { K_MAX = 8, NODES = 24, RAW = 200 };
 

@@ -3,8 +3,8 @@
  * and whatever is said of steps must not be trusted further than the pin. */
 #include "tests/fuzz/fuzz.h"
 
-#include "adapters/celestia/merkle.h"
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/merkle.h"
+#include "adapters/celestia/verify/proof.h"
 #include "tests/support/proof_audit.h"
 
 #include <sodium.h>

@@ -3,7 +3,7 @@
  * fill u8 (0: zero; else the place of a nonzero byte, counted from the end in steps of two). */
 #include "tests/fuzz/fuzz.h"
 
-#include "adapters/celestia/commitment.h"
+#include "adapters/celestia/verify/commitment.h"
 
 enum { SHARES_MAX = 512, INFO_AT = DSDN_NAMESPACE_LEN, RAW_LEN = DSDN_SHARE_LEN - INFO_AT };
 

@@ -5,7 +5,7 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "adapters/celestia/dah.h"
+#include "adapters/celestia/verify/dah.h"
 #include "adapters/celestia/layout.h"
 
 enum { K = 8, TXS = 16, BLOBS = 64 };

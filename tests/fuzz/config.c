@@ -2,7 +2,7 @@
  * The input is also read as an environment file, a network description, and a request and response for the envelope. */
 #include "tests/fuzz/directory.h"
 
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "net/envelope.h"
 #include "services/coordinator/description.h"
 #include "services/host/p2p/config.h"

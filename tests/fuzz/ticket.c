@@ -2,7 +2,7 @@
  * ticket with a correct checksum. */
 #include "tests/fuzz/fuzz.h"
 
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 
 static void check(const char *text)
 {

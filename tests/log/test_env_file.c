@@ -1,5 +1,5 @@
 /* Environment files: their syntax, their limit, and which one is found. */
-#include "log/text/env_file.h"
+#include "log/system/env_file.h"
 #include "tests/support/scratch.h"
 
 static struct path dir;

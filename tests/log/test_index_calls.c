@@ -4,7 +4,7 @@
 #include "tests/support/fail_call.h"
 #include "tests/support/store_util.h"
 
-#include "log/store/index_rows.h"
+#include "log/store/index/index_rows.h"
 #include "log/store/store_private.h"
 #include "log/trim.h"
 

@@ -1,5 +1,5 @@
 /* Each rule that an LMDB file must meet before it is mapped, on a file built by hand.  The layout is
- * described in log/store/index_check.c. */
+ * described in log/store/index/index_check.c. */
 #include "log/hash.h"
 #include "log/index.h"
 #include "tests/support/scratch.h"

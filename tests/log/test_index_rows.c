@@ -1,5 +1,5 @@
 /* Rows of the index that have a good checksum but a wrong shape, and a map that grows. */
-#include "log/store/index_rows.h"
+#include "log/store/index/index_rows.h"
 #include "tests/support/store_util.h"
 
 #include <sys/wait.h>

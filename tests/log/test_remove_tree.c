@@ -1,7 +1,7 @@
 /* Removal of a directory tree. */
 #include "tests/support/scratch.h"
 
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <sys/stat.h>
 

@@ -2,7 +2,7 @@
 #include "tests/support/io_calls.h"
 #include "tests/support/store_util.h"
 
-#include "log/store/index_rows.h"
+#include "log/store/index/index_rows.h"
 #include "log/trim.h"
 
 static struct dsdn_store *store;

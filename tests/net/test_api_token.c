@@ -1,5 +1,5 @@
 /* Files of tokens, and the header that carries one. */
-#include "net/api_token.h"
+#include "net/server/api_token.h"
 
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* Which sockets make a process a relay.  The test calls itself, in a network namespace that has no route to
  * anything else.  It is skipped if it cannot make one. */
-#include "net/caller.h"
+#include "net/server/caller.h"
 #include "tests/support/scratch.h"
 
 #include <arpa/inet.h>

@@ -2,7 +2,7 @@
  * --wrap=connect */
 /* When a channel replaces its listener.  The test listens in place of nng, so that it decides what a probe
  * meets. */
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 

@@ -1,5 +1,5 @@
 /* A client finds a restarted server, even if the old one hung up before its greeting. */
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "tests/support/scratch.h"
 
 #include <poll.h>

@@ -1,7 +1,7 @@
 /* link: --wrap=clock_ticks --wrap=dsdn_http_start --wrap=dsdn_http_run --wrap=dsdn_http_done
  * --wrap=dsdn_http_silent_ms --wrap=dsdn_http_end_call */
 /* Downloads from a server that refuses, which the test plays. */
-#include "net/download.h"
+#include "net/download/download.h"
 #include "tests/support/http_script.h"
 
 static void every_refusal_pauses_all_files_of_the_server(void **state)

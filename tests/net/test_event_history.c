@@ -1,5 +1,5 @@
 /* The history of a feed: which IDs it knows and what follows them, over restarts, crashes and a full disk. */
-#include "net/event_history.h"
+#include "net/server/event_history.h"
 #include "tests/support/store_util.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* Which address an X-Forwarded-For list gives. */
-#include "net/forwarded.h"
+#include "net/server/forwarded.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

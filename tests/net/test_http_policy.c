@@ -1,6 +1,6 @@
 /* The HTTP policy and its rate against models of providers' limits, with a client that always has a request
  * to send. */
-#include "net/http_policy.h"
+#include "net/download/http_policy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #include "tests/support/http_client.h"
 #include "tests/support/skip.h"
 
-#include "net/private.h"
+#include "net/server/private.h"
 
 /* libmicrohttpd 1.0.1 refuses them itself (docs/dependencies.md). */
 static void chunk_extensions_are_ignored(void **state)

@@ -1,13 +1,13 @@
 /* link: --wrap=uv_now --wrap=getrlimit --wrap=setrlimit --wrap=caller_is_direct */
 /* The HTTP server in this process, on socket pairs and under an exact clock: deadlines, eviction, access
  * and feeds.  Client addresses are only stated. */
-#include "net/caller.h"
-#include "net/event_history.h"
-#include "net/events.h"
-#include "net/expendable.h"
+#include "net/server/caller.h"
+#include "net/server/event_history.h"
+#include "net/server/events.h"
+#include "net/server/expendable.h"
 #include "net/link/ip.h"
-#include "net/private.h"
-#include "net/socket.h"
+#include "net/server/private.h"
+#include "net/server/socket.h"
 #include "tests/support/scratch.h"
 #include "tests/support/uninstrumented.h"
 

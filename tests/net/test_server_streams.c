@@ -2,7 +2,7 @@
 #include "tests/support/http_client.h"
 
 #include "net/clock.h"
-#include "net/event_history.h"
+#include "net/server/event_history.h"
 
 #include <poll.h>
 

@@ -2,8 +2,8 @@
 /* HTTPS between the server and the client in this process: certificate files, their renewal, and waiting
  * handshakes. */
 #include "net/http.h"
-#include "net/private.h"
-#include "net/proxying.h"
+#include "net/server/private.h"
+#include "net/server/proxying.h"
 #include "tests/support/running_clock.h"
 #include "tests/support/scratch.h"
 

@@ -4,7 +4,7 @@
 #include "tests/phantom/mock_wallet.h"
 
 #include "net/loop.h"
-#include "net/server.h"
+#include "net/server/server.h"
 #include "tests/support/fail_call.h"
 
 /* ---- the endpoint of `receive`, without a socket ---- */

@@ -8,7 +8,7 @@
 #include "roles/game/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/work/queries.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 
 /* ---- playing ---- */
 

@@ -5,7 +5,7 @@
 
 #include "roles/economy/queries.h"
 #include "roles/governance/queries.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 
 enum { VOTE_MS = 10000, LOCK_MS = 5000, UNBONDING_MS = 60000, OUTAGE_MS = 300000, NOTICE = 20, STRANGER = 15 };
 enum { YES = DSDN_VOTE_YES, AGAINST = DSDN_VOTE_NO, ABSTAIN = DSDN_VOTE_ABSTAIN, VETO = DSDN_VOTE_VETO };

@@ -3,7 +3,7 @@
 
 #include "roles/market/effects.h"
 #include "roles/work/queries.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 
 enum { NODE_1 = NODE_0 + 1, NODE_2 = NODE_0 + 2, VOTER_0 = 8, VOTERS = 6 };
 enum { BID_MS = 60000, NEEDED_MS = 10000, HOUR_MS = 3600000, ESCROW = 2000, BOND = 150, FUNDS = 10000, VOTE_FEE = 2 * VOTERS * 10 };

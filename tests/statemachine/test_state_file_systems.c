@@ -4,7 +4,7 @@
 #include "tests/support/scratch.h"
 
 #include "statemachine/memory.h"
-#include "statemachine/state/memory_files.h"
+#include "statemachine/state/pages/memory_files.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/state_dir.h"
 #include "tests/support/uninstrumented.h"

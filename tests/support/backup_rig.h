@@ -10,7 +10,7 @@
 #include "client/backup/snapshots.h"
 #include "client/backup/spares.h"
 #include "log/hash.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "sinks/buckets/seal.h"
 #include "tests/support/bucket_invariants.h"
 #include "tests/support/folders_rig.h"

@@ -3,7 +3,7 @@
 #define DSDN_TESTS_BUILDER_RIG_H
 
 #include "client/images/build.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
 #ifndef DSDN_TESTS_CELESTIA_JSON_H
 #define DSDN_TESTS_CELESTIA_JSON_H
 
-#include "adapters/celestia/header.h"
+#include "adapters/celestia/verify/header.h"
 #include "tests/support/celestia_util.h"
 
 #include <time.h>

@@ -3,8 +3,8 @@
 #ifndef DSDN_TESTS_CELESTIA_UTIL_H
 #define DSDN_TESTS_CELESTIA_UTIL_H
 
-#include "adapters/celestia/merkle.h"
-#include "adapters/celestia/namespace_data.h"
+#include "adapters/celestia/verify/merkle.h"
+#include "adapters/celestia/verify/namespace_data.h"
 #include "tests/support/random.h"
 #include "tests/support/vectors.h"
 

@@ -3,7 +3,7 @@
 #define DSDN_TESTS_GUEST_RIG_H
 
 #include "guest/streams.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "net/mux/join.h"
 #include "tests/support/image_rig.h"
 #include "tests/support/skip.h"

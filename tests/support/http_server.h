@@ -1,4 +1,4 @@
-/* http_server.h: the HTTP server (net/server.h) in a child process, with a route for each feature that is tested. */
+/* http_server.h: the HTTP server (net/server/server.h) in a child process, with a route for each feature that is tested. */
 #ifndef DSDN_TESTS_SUPPORT_HTTP_SERVER_H
 #define DSDN_TESTS_SUPPORT_HTTP_SERVER_H
 
@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "log/base.h"
-#include "net/events.h"
-#include "net/socket.h"
+#include "net/server/events.h"
+#include "net/server/socket.h"
 
 #include <arpa/inet.h>
 #include <signal.h>

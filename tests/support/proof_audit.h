@@ -2,7 +2,7 @@
 #ifndef DSDN_TESTS_SUPPORT_PROOF_AUDIT_H
 #define DSDN_TESTS_SUPPORT_PROOF_AUDIT_H
 
-#include "adapters/celestia/proof.h"
+#include "adapters/celestia/verify/proof.h"
 
 static inline int audit_scan(struct dsdn_celestia_audit *a, struct dsdn_view proof, struct dsdn_error *error)
 {

@@ -11,8 +11,8 @@
 #ifndef DSDN_TESTS_SUPPORT_PROOF_CHAIN_H
 #define DSDN_TESTS_SUPPORT_PROOF_CHAIN_H
 
-#include "adapters/celestia/commitment.h"
-#include "adapters/celestia/step.h"
+#include "adapters/celestia/verify/commitment.h"
+#include "adapters/celestia/verify/step.h"
 #include "adapters/devnet/shelf.h"
 #include "adapters/p2p/heights.h"
 #include "tests/support/peer_net.h"

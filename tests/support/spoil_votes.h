@@ -2,7 +2,7 @@
 #ifndef DSDN_TESTS_SUPPORT_SPOIL_VOTES_H
 #define DSDN_TESTS_SUPPORT_SPOIL_VOTES_H
 
-#include "adapters/celestia/proof_format.h"
+#include "adapters/celestia/verify/proof_format.h"
 #include "tests/support/proof_chain.h"
 
 /* A second call restores them. */

@@ -8,7 +8,7 @@
 #include "tests/support/chain_util.h"
 
 #include "views/address.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 #include <ctype.h>
 #include <jansson.h>

@@ -7,12 +7,12 @@
  * to know. */
 #include "tests/support/proof_chain.h"
 
-#include "adapters/days/writer.h"
+#include "adapters/days/keep/writer.h"
 #include "log/genesis.h"
 #include "log/preconfirmation.h"
 #include "sinks/exec/ledger_module.h"
 #include "statemachine/rules.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 
 enum { START = 2, LAG = 4, WINDOW = 30, HEIGHTS_A_DAY = 12, HEIGHTS_MAX = 200, GROUP_MAX = 7 };
 enum { WRITTEN = 0x1E01, ERASED = 0x1E02, NO_NOTE = 1 };

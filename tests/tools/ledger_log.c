@@ -8,7 +8,7 @@
 #include "log/archive.h"
 #include "sinks/exec/ledger_module.h"
 #include "statemachine/rules.h"
-#include "views/catalogue_load.h"
+#include "views/modules/catalogue_load.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* The order and the limits of what the wallet lists: validators, payouts and the events of a transaction. */
 #include "tests/support/view_rig.h"
 
-#include "views/preview.h"
-#include "views/proposals.h"
-#include "views/reasons.h"
+#include "views/client/preview.h"
+#include "views/reports/proposals.h"
+#include "views/words/reasons.h"
 #include "views/tokens.h"
-#include "views/transaction.h"
-#include "views/wallet.h"
+#include "views/client/transaction.h"
+#include "views/client/wallet.h"
 
 static void validators_and_payouts_have_one_order(void **state)
 {

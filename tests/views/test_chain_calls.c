@@ -1,9 +1,9 @@
 /* link: --wrap=dsdn_gate_slashing_status --wrap=dsdn_dispute_losses */
-/* What programs ask by name about stake and standing (views/chain_calls.h), as gateway and
+/* What programs ask by name about stake and standing (views/network/chain_calls.h), as gateway and
  * coordinator answer it. */
 #include "tests/support/chain_util.h"
 
-#include "views/chain_calls.h"
+#include "views/network/chain_calls.h"
 #include "roles/disputes/queries.h"
 #include "roles/registry/queries.h"
 #include "statemachine/clock.h"

@@ -4,7 +4,7 @@
 #include "roles/committee/committee.h"
 #include "roles/committee/epoch.h"
 #include "roles/committee/queries.h"
-#include "views/committee.h"
+#include "views/network/committee.h"
 
 #include <jansson.h>
 

@@ -4,7 +4,7 @@
 
 #include "roles/fixture/fixture.h"
 #include "views/dashboard/reader.h"
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "views/dashboard/answer.h"
 
 #define NEWEST UINT64_MAX

@@ -6,7 +6,7 @@
 #include "tests/support/view_rig.h"
 #include "tests/support/fail_call.h"
 
-#include "net/events.h"
+#include "net/server/events.h"
 #include "views/dashboard/dashboard.h"
 #include "views/explorer/http.h"
 

@@ -12,7 +12,7 @@
 #include "roles/gas/queries.h"
 #include "roles/governance/queries.h"
 #include "tests/support/scratch.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 #include "views/address.h"
 #include "views/amounts.h"
 #include "views/explorer/explorer.h"

@@ -4,7 +4,7 @@
 
 #include "roles/governance/queries.h"
 #include "sinks/safety/safety.h"
-#include "views/network.h"
+#include "views/network/network.h"
 
 static struct network_view view;
 

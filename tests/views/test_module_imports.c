@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "views/module_imports.h"
+#include "views/modules/module_imports.h"
 
 #include <elf.h>
 #include <string.h>

@@ -7,9 +7,9 @@
 #include "roles/rent/queries.h"
 #include "roles/rent/rent.h"
 #include "roles/work/queries.h"
-#include "views/report_workload.h"
-#include "views/rewards.h"
-#include "views/why_money.h"
+#include "views/reports/report_workload.h"
+#include "views/reports/rewards.h"
+#include "views/words/why_money.h"
 
 static struct money_story story;
 

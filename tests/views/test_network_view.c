@@ -2,7 +2,7 @@
 #include "tests/support/view_rig.h"
 
 #include "roles/registry/tenure.h"
-#include "views/network.h"
+#include "views/network/network.h"
 
 #define GIB          (UINT64_C(1) << 30)
 #define READY        "'ready':true,'version':'1.2'"

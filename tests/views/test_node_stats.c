@@ -3,8 +3,8 @@
 
 #include "roles/chain/effects.h"
 #include "sinks/transfer/credit.h"
-#include "views/money_story.h"
-#include "views/node_stats.h"
+#include "views/words/money_story.h"
+#include "views/client/node_stats.h"
 
 static struct chain chain;
 static struct node_stats stats;

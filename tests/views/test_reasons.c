@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "roles/dsdn.h"
 #include "roles/reducers.h"
 
@@ -17,7 +17,7 @@ static void two_languages(dsdn_outcome outcome, const char *name)
     struct reason r = reason_of(outcome);
     assert_string_equal(r.code, name);
     if (!*r.meaning || strcmp(r.meaning, r.meaning_id) == 0)
-        fail_msg("%s is not said in Indonesian (views/meanings.def)", name);
+        fail_msg("%s is not said in Indonesian (views/words/meanings.def)", name);
     assert_int_equal(r.advice != NULL, r.advice_id != NULL);
     if (r.advice) assert_string_not_equal(r.advice, r.advice_id);
 }

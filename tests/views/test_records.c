@@ -7,8 +7,8 @@
 #include "views/catalogues.h"
 #include "views/names.h"
 #include "views/picture.h"
-#include "views/story.h"
-#include "views/reasons.h"
+#include "views/words/story.h"
+#include "views/words/reasons.h"
 
 #include <errno.h>
 #include <fcntl.h>

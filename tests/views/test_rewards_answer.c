@@ -1,10 +1,10 @@
 /* link: --wrap=dsdn_rent_lease --wrap=dsdn_reward_of */
-/* What gateway and coordinator say of a node's rewards (views/rewards.h) takes bounded work, however
+/* What gateway and coordinator say of a node's rewards (views/reports/rewards.h) takes bounded work, however
  * many receipts it has. */
 #include "tests/support/rent_util.h"
 
-#include "views/rewards.h"
-#include "views/reasons.h"
+#include "views/reports/rewards.h"
+#include "views/words/reasons.h"
 #include "tests/support/fail_call.h"
 
 static struct chain chain;

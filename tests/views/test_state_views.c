@@ -9,7 +9,7 @@
 #include "roles/work/queries.h"
 #include "views/market/market.h"
 #include "views/recovery.h"
-#include "views/view.h"
+#include "views/lists/view.h"
 
 /* The nodes K, L, M and N are on the ring.  The file F wants three replicas of its chunk C, which has one of each state. */
 static int begin_with_file(void **unused)

@@ -11,7 +11,7 @@
 #include "roles/events.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/engine.h"
-#include "views/summary.h"
+#include "views/words/summary.h"
 
 #include <jansson.h>
 
@@ -55,7 +55,7 @@ static void check_catalogue(const struct dsdn_catalogue *catalogue)
         const char *text = sentence(&e, dsdn_engine_state(engine));
         bool from_doc = strncmp(text, e.desc->doc, strlen(text)) == 0, tried = strncmp(text, "Tried to ", 9) == 0;
         bool unfilled = strchr(text, '{') && e.seen.event != dsdn_EVENT_param_changed; /* its key can be any text */
-        if (own ? from_doc || unfilled || tried != rejected : !from_doc) fail_msg("%s: \"%s\"; see views/summaries.def", e.desc->name, text);
+        if (own ? from_doc || unfilled || tried != rejected : !from_doc) fail_msg("%s: \"%s\"; see views/words/summaries.def", e.desc->name, text);
     }
     dsdn_engine_free(engine);
 }

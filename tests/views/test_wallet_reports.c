@@ -2,12 +2,12 @@
 #include "tests/support/view_rig.h"
 
 #include "roles/book/book.h"
-#include "views/preview.h"
-#include "views/proposals.h"
+#include "views/client/preview.h"
+#include "views/reports/proposals.h"
 #include "views/statement.h"
 #include "views/tokens.h"
-#include "views/transaction.h"
-#include "views/wallet.h"
+#include "views/client/transaction.h"
+#include "views/client/wallet.h"
 
 static const struct usd_rate no_price = {0, DSDN_PRICE_NONE}, five_cents = {50000000, DSDN_PRICE_FRESH}, stale = {20000000, DSDN_PRICE_STALE};
 

@@ -1,5 +1,5 @@
 // The capsule: repeats the sender's audit, and replaces the claimed report with the one that it computed.  The script of
-// views/report_page.html runs before this one and has drawn the claim.
+// views/reports/report_page.html runs before this one and has drawn the claim.
 //
 // Every member of the two reports is compared, apart from the exceptions below.  A witness or a damaged source can show the sender more
 // than the capsule carries.  So a browser can refute good news, but not bad news, and the page shows the worse of the two verdicts.

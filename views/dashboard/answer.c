@@ -1,7 +1,7 @@
 #include "views/dashboard/answer.h"
 
 #include "log/text/paths.h"
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 
 void offer(struct first_few *f, const void *item)
 {

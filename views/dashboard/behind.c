@@ -3,7 +3,7 @@
 
 #include "log/codec/filter_warning.h"
 #include "roles/dsdn.h"
-#include "views/summary.h"
+#include "views/words/summary.h"
 
 #include <stdlib.h>
 

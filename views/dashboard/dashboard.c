@@ -1,7 +1,7 @@
 #include "views/dashboard/dashboard.h"
 
 #include "log/text/paths.h"
-#include "net/events.h"
+#include "net/server/events.h"
 #include "views/explorer/http.h"
 
 #include <arpa/inet.h>

@@ -13,7 +13,7 @@
 #define DSDN_VIEWS_DASHBOARD_DASHBOARD_H
 
 #include "views/dashboard/reader.h"
-#include "net/server.h"
+#include "net/server/server.h"
 
 #define DASHBOARD_EXPLORER_PATH "/explorer/{part}"
 
@@ -38,7 +38,7 @@ struct dashboard_options {
     /* Writes the health of the nodes as one JSON value.  On the loop; NULL: the program does not probe nodes. */
     void (*nodes)(void *self, struct dsdn_text *t);
     void *self;
-    /* Writes the network's margins (views/margins.h) in the same way. */
+    /* Writes the network's margins (views/network/margins.h) in the same way. */
     void (*margins)(void *self, struct dsdn_text *t);
     /* JSON objects that outlive the dashboard: the verdict of an audit, and the outages that proofs show.  Empty: there is none. */
     struct dsdn_view audit, outages;

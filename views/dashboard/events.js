@@ -1,5 +1,5 @@
 // @ts-check
-// events.js: events as sentences, their fields, and histories.  The server words the sentences (views/summaries.def).
+// events.js: events as sentences, their fields, and histories.  The server words the sentences (views/words/summaries.def).
 import {brief, exact, make, time} from './parts.js';
 import {accountLink, anchor, both, card, facts, foreign, grid, link, namedLink, pager, signed, transactionLink, when} from './widgets.js';
 /**

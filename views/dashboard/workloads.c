@@ -6,7 +6,7 @@
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
-#include "views/report_workload.h"
+#include "views/reports/report_workload.h"
 
 #include <stdlib.h>
 

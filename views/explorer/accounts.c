@@ -1,8 +1,8 @@
-/* accounts.c: accounts and delegators.  The figures are those of views/account.h, which the wallet prints too. */
+/* accounts.c: accounts and delegators.  The figures are those of views/reports/account.h, which the wallet prints too. */
 #include "views/explorer/private.h"
 
 #include "roles/chain/queries.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 #include "views/address.h"
 
 enum { STAKES_LISTED = 100 };

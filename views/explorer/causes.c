@@ -2,7 +2,7 @@
  * they are noted while the batch is applied. */
 #include "views/explorer/private.h"
 
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "views/tokens.h"
 
 #include <stdio.h>

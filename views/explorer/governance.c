@@ -1,7 +1,7 @@
 /* governance.c: proposals, read-only.  In Bootstrap mode votes are only advice, so they are not shown. */
 #include "views/explorer/private.h"
 
-#include "views/proposals.h"
+#include "views/reports/proposals.h"
 
 bool governance_shown(const struct dsdn_state *s)
 {

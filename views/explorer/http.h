@@ -2,7 +2,7 @@
 #ifndef DSDN_VIEWS_EXPLORER_HTTP_H
 #define DSDN_VIEWS_EXPLORER_HTTP_H
 
-#include "net/server.h"
+#include "net/server/server.h"
 #include "views/explorer/explorer.h"
 
 /* explorer_read_request reads a request for /explorer/{part}.  False: it is invalid, and has been answered. */

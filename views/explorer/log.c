@@ -2,7 +2,7 @@
 #include "views/explorer/private.h"
 
 #include "statemachine/gas.h"
-#include "views/summary.h"
+#include "views/words/summary.h"
 
 /* A page ends early once it has read READ_BUDGET bytes of the log or written TEXT_BUDGET bytes.  Lists leave out long payloads. */
 enum { READ_BUDGET = 8 << 20, TEXT_BUDGET = 1 << 20, LISTED_PAYLOAD_MAX = 2048 };

@@ -1,7 +1,7 @@
 /* validators.c: the leaderboard, and one validator. */
 #include "views/explorer/private.h"
 
-#include "views/account.h"
+#include "views/reports/account.h"
 
 enum { WINDOWS_KEPT = 64 };
 

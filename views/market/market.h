@@ -4,7 +4,7 @@
 #define DSDN_VIEWS_MARKET_MARKET_H
 
 #include "roles/tables.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 bool market_exists(const struct dsdn_state *s);
 

@@ -9,7 +9,7 @@
 
 #include "roles/duties/tier.h"
 #include "statemachine/engine.h"
-#include "views/report.h"
+#include "views/reports/report.h"
 
 #define TIER_LOOKBACK_MS (tier_terms[TIER_BRONZE].rto_ms) /* the longest RTO */
 

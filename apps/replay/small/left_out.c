@@ -1,11 +1,11 @@
 /* left_out.c: in place of the parts that the preset `replay` does not build.  Each says so when it is used. */
 #include "adapters/celestia/reader_private.h"
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 #include "apps/replay/commands.h"
 #include "audit/heights/network.h"
-#include "audit/derive/witnesses.h"
+#include "audit/derive/fallback/witnesses.h"
 #include "sinks/files/unicode.h"
-#include "views/records.h"
+#include "views/lists/records.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 // NOLINTBEGIN(misc-unused-parameters,readability-non-const-parameter)

@@ -10,9 +10,9 @@
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "roles/system/notice.h"
-#include "views/account.h"
+#include "views/reports/account.h"
 #include "views/address.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 
 #include "roles/dsdn.h"
 #include "views/address.h"
-#include "views/operators.h"
+#include "views/words/operators.h"
 
 enum { OUTPUT_MAX = 16 << 20 };
 

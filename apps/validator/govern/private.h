@@ -6,8 +6,8 @@
 #include "client/wallet/decision.h"
 #include "statemachine/clock.h"
 #include "views/amounts.h"
-#include "views/proposals.h"
-#include "views/wallet.h"
+#include "views/reports/proposals.h"
+#include "views/client/wallet.h"
 
 #include <inttypes.h>
 

@@ -14,8 +14,8 @@
 #include "sinks/files/output.h"
 #include "sinks/publish/signing_request.h"
 #include "views/address.h"
-#include "views/preview.h"
-#include "views/reasons.h"
+#include "views/client/preview.h"
+#include "views/words/reasons.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 
 #include "net/clock.h"
 #include "net/loop.h"
-#include "net/server.h"
+#include "net/server/server.h"
 
 #include <stdlib.h>
 

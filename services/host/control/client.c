@@ -1,6 +1,6 @@
 #include "services/host/control/client.h"
 
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "net/clock.h"
 #include "services/host/control/control.h"
 

@@ -1,7 +1,7 @@
 #include "services/host/control/control.h"
 
 #include "adapters/p2p/soft.h"
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "services/host/control/feed.h"
 #include "services/host/control/reply.h"
 #include "services/host/host.h"

@@ -1,6 +1,6 @@
 #include "services/host/light/standby.h"
 
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "services/host/light/private.h"
 #include "services/host/p2p/promises.h"
 

@@ -5,7 +5,7 @@
 #include "services/host/light/private.h"
 
 #include "adapters/p2p/discovery.h"
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 #include "log/small_file.h"
 #include "services/host/join_fetch.h"
 #include "services/host/tickets.h"

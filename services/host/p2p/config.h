@@ -6,7 +6,7 @@
 #ifndef DSDN_SERVICES_HOST_P2P_CONFIG_H
 #define DSDN_SERVICES_HOST_P2P_CONFIG_H
 
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 
 enum { CONFIG_MAX = 64 << 10, CONFIG_PATH_CAP = 4096, CONFIG_DAYS_MAX = 36500, CONFIG_RATE_MAX = 1000000 };
 

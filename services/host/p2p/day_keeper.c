@@ -1,7 +1,7 @@
 #include "services/host/p2p/day_keeper.h"
 
-#include "adapters/days/check.h"
-#include "adapters/days/span_check.h"
+#include "adapters/days/keep/check.h"
+#include "adapters/days/keep/span_check.h"
 #include "adapters/p2p/heights.h"
 #include "net/clock.h"
 #include "services/host/p2p/heights.h"

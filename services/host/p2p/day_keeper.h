@@ -1,7 +1,7 @@
 /* day_keeper.h: moves the history from the store's own files to the folder of days, and keeps it intact
  * there.
  *
- *     a day is complete   write it (adapters/days/writer.h)
+ *     a day is complete   write it (adapters/days/keep/writer.h)
  *     it is listed        verify it (check.h), serve it (store.h), and delete the files that it covers
  *     it is suspect, or was verified a week ago
  *                         verify it again
@@ -15,7 +15,7 @@
 #ifndef DSDN_SERVICES_HOST_P2P_DAY_KEEPER_H
 #define DSDN_SERVICES_HOST_P2P_DAY_KEEPER_H
 
-#include "adapters/days/writer.h"
+#include "adapters/days/keep/writer.h"
 
 struct day_keeper;
 struct p2p;

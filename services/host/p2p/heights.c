@@ -1,7 +1,7 @@
 #include "services/host/p2p/heights.h"
 
 #include "adapters/avail.h"
-#include "adapters/days/copy.h"
+#include "adapters/days/keep/copy.h"
 #include "adapters/expired.h"
 #include "adapters/p2p/beacons.h"
 #include "adapters/p2p/discovery.h"

@@ -1,6 +1,6 @@
 #include "services/host/p2p/proof_gaps.h"
 
-#include "adapters/days/span_check.h"
+#include "adapters/days/keep/span_check.h"
 #include "adapters/p2p/heights.h"
 #include "net/backoff.h"
 #include "net/clock.h"

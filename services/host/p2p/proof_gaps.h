@@ -4,7 +4,7 @@
  * ones.  It takes them in ranges, newest first, so that each range ends below a header that it trusts:
  *
  *     fetch    into a store of its own, from any source (adapters/p2p/heights.h)
- *     verify   with the stored heights up to the nearest step on each side (adapters/days/span_check.h)
+ *     verify   with the stored heights up to the nearest step on each side (adapters/days/keep/span_check.h)
  *     merge    and announce
  *
  * No source is trusted, and a crash loses at most the range in hand. */

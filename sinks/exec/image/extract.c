@@ -2,7 +2,7 @@
 #include "sinks/exec/image/extract.h"
 
 #include "log/io.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "log/typed.h"
 #include "sinks/exec/vm/identity.h"
 

@@ -1,7 +1,7 @@
 #include "sinks/exec/wasi/folder.h"
 
 #include "log/io.h"
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "sinks/exec/workload.h"
 #include "sinks/files/output.h"
 #include "sinks/patterns/private_files.h"

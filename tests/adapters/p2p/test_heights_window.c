@@ -2,7 +2,7 @@
  * --wrap=dsdn_step_anchor --wrap=dsdn_step_upward --wrap=dsdn_steps_are_close
  * --wrap=dsdn_celestia_proof_verify --wrap=dsdn_chain_release --wrap=dsdn_chain_learn */
 /* Heights that arrive ahead, twice or late, and the layer over a Celestia node. */
-#include "adapters/celestia/chain.h"
+#include "adapters/celestia/verify/chain.h"
 #include "tests/adapters/p2p/heights_rig.h"
 
 enum { RANGE = 917503 / 4097, FULL = 917503 - 12 };

@@ -1,7 +1,7 @@
-/* Tickets: what they carry, and what a user is told about a damaged one (adapters/p2p/ticket.h). */
+/* Tickets: what they carry, and what a user is told about a damaged one (adapters/tickets/ticket.h). */
 #include "tests/support/scratch.h"
 
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 
 #include <ctype.h>
 

@@ -11,7 +11,7 @@
 #include "net/link/quic.h"
 #include "net/link/relay.h"
 #include "net/link/way.h"
-#include "net/server.h"
+#include "net/server/server.h"
 #include "tests/support/scratch.h"
 
 #include <arpa/inet.h>

@@ -15,7 +15,7 @@
 #include "tests/services/stubs.h"
 #include "net/service.h"
 #include "log/key_file.h"
-#include "net/event_history.h"
+#include "net/server/event_history.h"
 #include "log/private_dir.h"
 #include "services/host/service.h"
 

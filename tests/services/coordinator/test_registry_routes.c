@@ -17,8 +17,8 @@
 #include "services/coordinator/node_health.h"
 #include "sinks/schedule/schedule.h"
 #include "tests/services/stubs.h"
-#include "views/rewards.h"
-#include "views/chain_calls.h"
+#include "views/reports/rewards.h"
+#include "views/network/chain_calls.h"
 
 typedef void route(void *self, struct dsdn_request *r);
 enum { ASSIGNED = DSDN_REPLICA_ASSIGNED, LIVE = DSDN_REPLICA_LIVE, SUSPECT = DSDN_REPLICA_SUSPECT, NONE };

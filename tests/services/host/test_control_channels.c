@@ -5,7 +5,7 @@
 #include "tests/services/stubs.h"
 
 #include "adapters/p2p/soft.h"
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "services/host/control/control.h"
 #include "services/host/control/feed.h"
 #include "services/host/control/reply.h"

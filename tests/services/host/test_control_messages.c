@@ -5,7 +5,7 @@
 #include "sinks/buckets/seal.h"
 #include "tests/support/host_says.h"
 
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "services/host/control/client.h"
 #include "services/host/control/feed.h"
 #include "services/host/control/reply.h"

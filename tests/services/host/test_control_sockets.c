@@ -1,5 +1,5 @@
 /* The control socket and the feed, on a host that is only ticked. */
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "services/host/control/client.h"
 #include "services/host/control/control.h"
 #include "services/host/control/feed.h"

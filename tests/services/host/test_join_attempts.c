@@ -7,7 +7,7 @@
 #include "tests/services/stubs.h"
 
 #include "adapters/p2p/discovery.h"
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 #include "net/workers.h"
 #include "roles/dsdn.h"
 #include "services/host/join.h"

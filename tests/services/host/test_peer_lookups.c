@@ -10,7 +10,7 @@
 
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/soft.h"
-#include "net/channel.h"
+#include "net/channel/channel.h"
 #include "services/host/control/client.h"
 #include "services/host/control/dht_requests.h"
 #include "services/host/control/feed.h"

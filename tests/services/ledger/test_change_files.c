@@ -1,6 +1,6 @@
 /* Whatever cursor a listener has, the messages lead it to the newest state, or it learns that they are gone.
  */
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "services/ledger/change_files.h"
 
 #include <setjmp.h>

@@ -6,7 +6,7 @@
 #include "tests/support/rent_util.h"
 #include "tests/support/skip.h"
 
-#include "log/store/remove_tree.h"
+#include "log/store/system/remove_tree.h"
 #include "net/link/identity.h"
 #include "roles/book/queries.h"
 #include "services/node/image_task.h"

@@ -10,7 +10,7 @@
 #include "roles/economy/queries.h"
 #include "roles/protocol.h"
 #include "services/host/p2p/reach.h"
-#include "views/reasons.h"
+#include "views/words/reasons.h"
 #include "services/node/private.h"
 #include "sinks/node/drops.h"
 #include "tests/services/stubs.h"

@@ -6,7 +6,7 @@
    --wrap=dsdn_request_after
  * --wrap=space_list --wrap=remote_applied --wrap=space_requests_answer --wrap=host_route_metrics */
 /* The S3 daemon from its start to its end, on a network in memory.  The test is its host and its clock. */
-#include "net/caller.h"
+#include "net/server/caller.h"
 #include "tests/support/s3_rig.h"
 
 #include "net/service.h"

@@ -8,7 +8,7 @@
 
 #include "log/preconfirmation.h"
 #include "log/reference.h"
-#include "net/api_token.h"
+#include "net/server/api_token.h"
 #include "tests/simulator/ledger/payments.h"
 #include "tests/simulator/platform/network.h"
 

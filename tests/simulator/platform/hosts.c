@@ -1,6 +1,6 @@
 #include "tests/simulator/platform/hosts.h"
 
-#include "adapters/p2p/ticket.h"
+#include "adapters/tickets/ticket.h"
 #include "apps/host/commands.h"
 
 #include <stdio.h>

@@ -1,10 +1,10 @@
-/* http_server.c: takes the place of net/server.c and libmicrohttpd.  Routing, admission and responses are the real
- * net/request.c and net/route.c.  A streamed response is collected and sent when it is complete. */
+/* http_server.c: takes the place of net/server/server.c and libmicrohttpd.  Routing, admission and responses are the real
+ * net/server/request.c and net/server/route.c.  A streamed response is collected and sent when it is complete. */
 #include "tests/simulator/platform/private.h"
 
 #include "log/source.h"
-#include "net/caller.h"
-#include "net/private.h"
+#include "net/server/caller.h"
+#include "net/server/private.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -171,7 +171,7 @@ static void on_changed(struct sim_listener *l)
         thread_wake(l->process, l->process, true, 0);
 }
 
-/* ---- net/server.c ---- */
+/* ---- net/server/server.c ---- */
 
 static void disconnect(void *server)
 {

@@ -2,7 +2,7 @@
 #include "tests/simulator/scenario.h"
 
 #include "log/hash.h"
-#include "net/server.h"
+#include "net/server/server.h"
 #include "roles/chain/queries.h"
 #include "roles/duties/retire.h"
 #include "roles/reducers.h"

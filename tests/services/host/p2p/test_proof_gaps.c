@@ -7,10 +7,10 @@
 #include "tests/support/engine_util.h"
 #include "tests/support/host_says.h"
 
-#include "adapters/celestia/chain.h"
-#include "adapters/celestia/keep.h"
+#include "adapters/celestia/verify/chain.h"
+#include "adapters/celestia/verify/keep.h"
 #include "adapters/celestia/primary.h"
-#include "adapters/days/copy.h"
+#include "adapters/days/keep/copy.h"
 #include "adapters/days/store.h"
 #include "adapters/p2p/heights_private.h"
 #include "net/workers.h"
