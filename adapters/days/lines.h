@@ -1,4 +1,4 @@
-/* lines.h: the lines of the text files in a folder of days, for the files of this folder only. */
+/* lines.h: the lines of the text files in a folder of days, for adapters/days/ only. */
 #ifndef DSDN_ADAPTERS_DAYS_LINES_H
 #define DSDN_ADAPTERS_DAYS_LINES_H
 
