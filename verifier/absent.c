@@ -1,11 +1,11 @@
-/* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
+/* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  Each function must be listed in absent.txt. */
 #include "audit/derive/avail.h"
 #include "audit/cache/derivation.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/network.h"
 #include "audit/check/run.h"
 #include "log/key_guard.h"
-#include "views/saved_state.h"
+#include "views/modules/saved_state.h"
 
 /* Every source is a file or a folder of days. */
 
