@@ -110,8 +110,3 @@ void receipts_free(struct receipts *receipts)
 {
     (void)receipts;
 }
-
-void reexecution_free(struct reexecution *results)
-{
-    (void)results;
-}

@@ -4,6 +4,7 @@
 
 #include "log/hash.h"
 #include "roles/storage/stripe.h"
+#include "sinks/files/format.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,8 +60,10 @@ static bool search(struct dsdn_file *file, const char *type, struct buffers *b, 
     return false;
 }
 
-int verifier_check_file(const char *name, const char *type, const uint8_t object[32], struct dsdn_file *file,
-                        struct dsdn_error *error)
+/* Checks that the host's input is the public file with the hash `object`, and describes it in *file.  The object also covers the
+ * name, the media type and the erasure code; every code is tried, and both `type` and none.  PROOF if it is another file. */
+static int check_file(const char *name, const char *type, const uint8_t object[32], struct dsdn_file *file,
+                      struct dsdn_error *error)
 {
     int rc = dsdn_file_name_check(name, strlen(name), error);
     if (rc) return rc;
@@ -72,4 +75,24 @@ int verifier_check_file(const char *name, const char *type, const uint8_t object
     bool found = search(file, type, b, object);
     free(b);
     return found ? DSDN_OK : dsdn_fail(error, DSDN_E_PROOF, "the content, the name or the media type differs from that of the object");
+}
+
+static void write_members(struct dsdn_text *t, const void *subject)
+{
+    const struct dsdn_file *file = subject;
+    dsdn_text_member_string(t, "name", file->name);
+    dsdn_text_member_string(t, "type", file->type);
+    dsdn_text_member_u64(t, "size", file->size);
+    dsdn_text_member_hex(t, "sha256", file->hash, 32);
+}
+
+void verifier_file(const char *name, const char *type, const char *object)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_file file;
+    uint8_t hash[32];
+    int rc = verifier_start(&error);
+    if (!rc) rc = verifier_read_hash("the object hash", object, hash, &error);
+    if (!rc) rc = check_file(name, type, hash, &file, &error);
+    answer_describe(rc, &error, rc ? NULL : write_members, &file);
 }

@@ -1,4 +1,4 @@
-/* verifier.c: answers to the host, and the checks of a proof and of a file. */
+/* verifier.c: answers to the host, and the check of a proof. */
 #include "verifier/verifier.h"
 #include "verifier/host.h"
 
@@ -13,7 +13,7 @@
 
 enum { ANSWER_MAX = 1 << 16 };
 
-static int start(struct dsdn_error *error)
+int verifier_start(struct dsdn_error *error)
 {
     static bool tested;
     if (tested) return DSDN_OK;
@@ -29,8 +29,7 @@ int verifier_read_hash(const char *what, const char *text, uint8_t hash[32], str
     return dsdn_typed_hex(what, text, strlen(text), hash, 32, error);
 }
 
-/* The answer if there is no report.  `file` may be NULL. */
-static void describe(int rc, const struct dsdn_error *error, const struct dsdn_file *file)
+void answer_describe(int rc, const struct dsdn_error *error, answer_members *members, const void *subject)
 {
     struct dsdn_text text, *t = &text;
     dsdn_text_init(t, ANSWER_MAX, 0);
@@ -38,12 +37,7 @@ static void describe(int rc, const struct dsdn_error *error, const struct dsdn_f
     dsdn_text_key(t, "ok");
     dsdn_text_bool(t, !rc);
     verdict_member(t, rc, error, "valid: the content and the name of the file are those of the object");
-    if (file) {
-        dsdn_text_member_string(t, "name", file->name);
-        dsdn_text_member_string(t, "type", file->type);
-        dsdn_text_member_u64(t, "size", file->size);
-        dsdn_text_member_hex(t, "sha256", file->hash, 32);
-    }
+    if (members) members(t, subject);
     dsdn_text_key(t, "error");
     if (rc)
         finding_write(t, error);
@@ -57,7 +51,7 @@ static void describe(int rc, const struct dsdn_error *error, const struct dsdn_f
 int answer_open(struct answer *a, struct dsdn_error *error)
 {
     a->stream = open_memstream(&a->bytes, &a->len);
-    return a->stream ? start(error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    return a->stream ? verifier_start(error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
 }
 
 void answer_give(struct answer *a, int rc, const struct dsdn_error *error)
@@ -66,11 +60,9 @@ void answer_give(struct answer *a, int rc, const struct dsdn_error *error)
     if (a->len || a->is_text)
         host_answer(dsdn_error_exit(rc), a->bytes, a->len);
     else
-        describe(rc, error, NULL);
+        answer_describe(rc, error, NULL, NULL);
     free(a->bytes);
 }
-
-/* ---- proofs and files ---- */
 
 void verifier_proof(const char *name, const char *root)
 {
@@ -81,15 +73,4 @@ void verifier_proof(const char *name, const char *root)
     if (!rc) rc = verifier_read_hash("the state root", root, unused, &error);
     if (!rc) rc = audit_prove(&(struct audit_options){.check = name, .root = root, .out = out.stream}, &error);
     answer_give(&out, rc, &error);
-}
-
-void verifier_file(const char *name, const char *type, const char *object)
-{
-    struct dsdn_error error = DSDN_ERROR_INIT;
-    struct dsdn_file file;
-    uint8_t hash[32];
-    int rc = start(&error);
-    if (!rc) rc = verifier_read_hash("the object hash", object, hash, &error);
-    if (!rc) rc = verifier_check_file(name, type, hash, &file, &error);
-    describe(rc, &error, rc ? NULL : &file);
 }

@@ -3,7 +3,7 @@
 #define DSDN_VERIFIER_VERIFIER_H
 
 #include "log/error.h"
-#include "sinks/files/format.h"
+#include "log/json.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -23,14 +23,15 @@ struct answer {
 int answer_open(struct answer *a, struct dsdn_error *error);
 void answer_give(struct answer *a, int rc, const struct dsdn_error *error);
 
+/* The answer if there is no report.  `members`, which may be NULL, adds to its object. */
+typedef void answer_members(struct dsdn_text *t, const void *subject);
+void answer_describe(int rc, const struct dsdn_error *error, answer_members *members, const void *subject);
+
+/* Every export calls this first, itself or through answer_open. */
+int verifier_start(struct dsdn_error *error);
 int verifier_read_hash(const char *what, const char *text, uint8_t hash[32], struct dsdn_error *error);
 
 /* Makes the hash functions use vector instructions, if those pass their self-test. */
 void verifier_use_simd(void);
-
-/* Checks that the host's input is the public file with the hash `object`, and describes it in *file.  The object also covers the
- * name, the media type and the erasure code; every code is tried, and both `type` and none.  PROOF if it is another file. */
-int verifier_check_file(const char *name, const char *type, const uint8_t object[32], struct dsdn_file *file,
-                        struct dsdn_error *error);
 
 #endif

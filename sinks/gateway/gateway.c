@@ -157,7 +157,7 @@ static void answer(struct dsdn_get *get, uint64_t now_ms)
     describe(get);
     header(get, "Accept-Ranges", "bytes");
     header(get, "X-Content-Type-Options", "nosniff");
-    if (dsdn_http_type(f, get->type)) header(get, "Content-Security-Policy", "sandbox");
+    if (dsdn_http_type_of(f->name, f->type, get->type)) header(get, "Content-Security-Policy", "sandbox");
     dsdn_http_save(f->name, get->ask.save, get->save);
     header(get, "Content-Disposition", get->save);
     get->answer.type = get->type;

@@ -214,11 +214,6 @@ const char *dsdn_http_type_of_name(const char *name)
     return NULL;
 }
 
-bool dsdn_http_type(const struct dsdn_file *file, char out[DSDN_HTTP_TYPE_MAX])
-{
-    return dsdn_http_type_of(file->name, file->type, out);
-}
-
 bool dsdn_http_type_of(const char *name, const char *stated, char out[DSDN_HTTP_TYPE_MAX])
 {
     const char *type = dsdn_http_type_of_name(name);

@@ -25,11 +25,9 @@ enum dsdn_http_range dsdn_http_range(const char *header, uint64_t size, uint64_t
 /* dsdn_http_type_of_name is the media type that goes with the end of a name, or NULL. */
 const char *dsdn_http_type_of_name(const char *name);
 
-/* dsdn_http_type writes the media type of a file: what its owner said, if that is one, else by its name.
+/* dsdn_http_type_of writes the media type of a file: `stated`, if that is one, else by its name.
  * Returns whether browsers may do more with it than show or play it: all files share one origin, so such a
  * page must get one of its own. */
-bool dsdn_http_type(const struct dsdn_file *file, char out[DSDN_HTTP_TYPE_MAX]);
-/* The same for a name, and a stated type that may be "". */
 bool dsdn_http_type_of(const char *name, const char *stated, char out[DSDN_HTTP_TYPE_MAX]);
 
 /* dsdn_http_save writes how the file is called when somebody keeps it; save: he is to keep it. */

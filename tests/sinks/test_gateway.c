@@ -266,7 +266,7 @@ static void types(void **unused)
         char out[DSDN_HTTP_TYPE_MAX];
         strcpy(f.name, rows[i].name);
         strcpy(f.type, rows[i].type);
-        assert_int_equal(dsdn_http_type(&f, out), rows[i].acts);
+        assert_int_equal(dsdn_http_type_of(f.name, f.type, out), rows[i].acts);
         assert_string_equal(out, rows[i].expected);
     }
 }
