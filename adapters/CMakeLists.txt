@@ -4,6 +4,5 @@ if(sources)
   add_library(dsdn_adapters STATIC ${sources})
   target_link_libraries(dsdn_adapters PUBLIC dsdn_build dsdn_net dsdn_log PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::JANSSON
                                              PkgConfig::CURL ${WSLAY_LIBRARY} PkgConfig::ZSTD)
-  dsdn_split(dsdn_adapters EXCLUDE devnet submit submitter)
 endif()
 dsdn_link_by_name()

@@ -3,8 +3,7 @@ add_compile_options(${DSDN_UPPER_LAYER})
 # The command line, which is the same for all programs.
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.c)
 add_library(dsdn_cli STATIC ${cli_sources})
-target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_exec dsdn_views dsdn_sinks dsdn_adapters dsdn_log)
-dsdn_split(dsdn_cli EXCLUDE "cli/(confirm|daemon|request|stream)")
+target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_ledger_module dsdn_views dsdn_sinks dsdn_adapters dsdn_log)
 
 # The governance commands of dsdn-validator.
 file(GLOB govern_sources CONFIGURE_DEPENDS validator/govern/*.c)
@@ -28,7 +27,7 @@ if(TARGET dsdn_mirror)
   dsdn_loads_catalogues(dsdn-mirror)
 endif()
 program(dsdn-node node dsdn_service_node dsdn_dev dsdn_cli)
-program(dsdn-replay replay dsdn_audit dsdn_cli_core)
+program(dsdn-replay replay dsdn_compute_audit dsdn_cli)
 file(GLOB replay_servers CONFIGURE_DEPENDS replay/servers/*.c)
 target_sources(dsdn-replay PRIVATE ${replay_servers})
 program(dsdn-s3 s3 dsdn_service_s3 dsdn_cli)
@@ -38,7 +37,7 @@ include(replay/lazy/lazy.cmake)
 
 # The interpreter in the base `wasi`, which `dsdn` builds.
 add_executable(dsdn-wasi wasi/main.c)
-target_link_libraries(dsdn-wasi PRIVATE dsdn_exec)
+target_link_libraries(dsdn-wasi PRIVATE dsdn_workload)
 target_link_options(dsdn-wasi PRIVATE LINKER:--as-needed)
 add_dependencies(dsdn dsdn-wasi)
 

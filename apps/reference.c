@@ -12,7 +12,7 @@
 #include "views/catalogues.h"
 #include "views/column_kinds.h"
 #ifdef DSDN_PHANTOM
-#include "phantom/rules/profile.h"
+#include "products/phantom/rules/profile.h"
 #endif
 
 #include <ctype.h>

@@ -10,7 +10,7 @@
 #include "bench/workload.h"
 #include "log/hash.h"
 #include "sinks/erasure/code.h"
-#include "sinks/files/upload.h"
+#include "products/storage/files/upload.h"
 
 #include <limits.h>
 #include <openssl/evp.h>

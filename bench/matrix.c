@@ -1,6 +1,6 @@
 /* bench-matrix [SIDE...]: each matrix kernel and Freivalds' check beside OpenBLAS's single-precision product, on one core. */
 #include "bench/workload.h"
-#include "sinks/exec/matrix/matrix.h"
+#include "products/compute/runtimes/matrix/matrix.h"
 
 #include <dlfcn.h>
 #include <sched.h>

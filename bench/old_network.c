@@ -16,7 +16,7 @@
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "roles/generator/shape.h"
-#include "services/coordinator/entries.h"
+#include "products/network/coordinator/entries.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -7,7 +7,7 @@
 #include "roles/dsdn.h"
 #include "services/host/checkpoints.h"
 #include "services/host/height_cache.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "services/host/published.h"
 #include "sinks/publish/signer.h"
 #include "statemachine/follow.h"

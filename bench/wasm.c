@@ -14,7 +14,7 @@
 #include <time.h>
 
 #include "bench/workload.h"
-#include "sinks/exec/wasm.h"
+#include "sinks/wasm/wasm.h"
 
 enum { ROUNDS = 41, SHORT_ROUNDS = 3, TIMES = 22, TRACE_PERCENT = 5 };
 

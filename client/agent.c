@@ -7,7 +7,7 @@
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "roles/protocol.h"
-#include "services/host/payer.h"
+#include "products/storage/remote/payer.h"
 #include "services/host/light_trips.h"
 #include "sinks/transfer/search.h"
 

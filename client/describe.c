@@ -1,16 +1,16 @@
 #include "client/describe.h"
 
-#include "client/buckets/bucket_report.h"
+#include "products/storage/client/buckets/bucket_report.h"
 #include "client/explain.h"
-#include "client/folders/folders.h"
-#include "client/work/draw.h"
-#include "client/work/trial.h"
-#include "client/work/endings.h"
+#include "products/storage/client/folders/folders.h"
+#include "products/compute/client/work/draw.h"
+#include "products/compute/client/work/trial.h"
+#include "products/compute/client/work/endings.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
-#include "sinks/files/format.h"
+#include "products/storage/files/format/format.h"
 #include "views/reports/report_workload.h"
 
 #include <sodium.h>

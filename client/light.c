@@ -1,6 +1,6 @@
 #include "client/light.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "roles/storage/owned.h"
 #include "services/host/light_trips.h"
 

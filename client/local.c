@@ -1,7 +1,7 @@
 #include "client/local.h"
 
 #include "log/source.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,14 +4,14 @@
 #define DSDN_CLIENT_LOCAL_H
 
 #include "client/agent.h"
-#include "sinks/files/descriptor.h"
+#include "sinks/output/descriptor.h"
 
 #include <limits.h>
 
 /* client_waiter ends a wait when the client's call is cancelled.  `client` may be NULL. */
 struct dsdn_waiter client_waiter(const struct dsdn_options *client);
 
-/* client_warn_of_output passes on the warnings of sinks/files/output.h. */
+/* client_warn_of_output passes on the warnings of sinks/output/output.h. */
 void client_warn_of_output(const struct dsdn *client, const char *path, unsigned warnings);
 
 /* client_is_stream: the path cannot be opened again for the same bytes, or does not tell their number.  That

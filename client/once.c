@@ -1,6 +1,6 @@
 #include "client/once.h"
 
-#include "sinks/files/unicode.h"
+#include "sinks/unicode/unicode.h"
 #include "views/words/reasons.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "client/servers.h"
 
-#include "client/buckets/spaces.h"
+#include "products/storage/client/buckets/spaces.h"
 #include "client/money/fee.h"
 #include "client/money/rent.h"
 #include "log/key_file.h"
@@ -8,8 +8,8 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
-#include "services/host/bucket_spending.h"
-#include "sinks/files/renewal.h"
+#include "products/storage/remote/bucket_spending.h"
+#include "products/storage/files/renewal.h"
 
 #include <assert.h>
 #include <sodium.h>

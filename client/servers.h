@@ -6,7 +6,7 @@
 #ifndef DSDN_CLIENT_SERVERS_H
 #define DSDN_CLIENT_SERVERS_H
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 
 enum { SERVER_NAME_MAX = 32 };
 

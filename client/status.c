@@ -1,9 +1,9 @@
 /* status.c: where the replicas of a file are, and whether their nodes can serve them. */
-#include "client/files/names.h"
-#include "client/work/work_account.h"
+#include "products/storage/client/files/names.h"
+#include "client/money/work_account.h"
 
-#include "client/buckets/chunk_list.h"
-#include "client/files/probe.h"
+#include "products/storage/client/buckets/chunk_list.h"
+#include "products/storage/client/files/probe.h"
 #include "client/light.h"
 #include "client/money/rent.h"
 #include "log/bucket_objects.h"

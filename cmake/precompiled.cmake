@@ -2,13 +2,14 @@
 # declare events and tables.  So each file begins with one of the headers in precompiled/, chosen by its folder.
 #
 # Only optimised builds with gcc do this.  Lint and the sanitized build do not, and so find a file that lacks an include.
-set(precompiled_log log statemachine net adapters phantom)
-set(precompiled_roles roles sinks views bench)
-set(precompiled_host services client sdks/c audit apps tests/simulator)
+set(precompiled_log log statemachine net adapters products/phantom)
+set(precompiled_roles roles sinks sinks/wasm views products/ledger/module products/storage products/compute bench)
+set(precompiled_host services client products/audit products/ledger products/network products/storage/client products/compute/client
+                     sdks/c apps tests/simulator)
 set(precompiled_tests tests tests/phantom tests/fuzz)
 
 # These have a name that one of the headers declares too.
-set(not_precompiled apps/replay/progress.c sinks/exec/workload.c)
+set(not_precompiled apps/replay/progress.c products/compute/workload/workload.c)
 list(TRANSFORM not_precompiled PREPEND ${PROJECT_SOURCE_DIR}/)
 
 set(CMAKE_PCH_PROLOGUE "") # would make them system headers, without warnings

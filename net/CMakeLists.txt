@@ -23,5 +23,4 @@ add_library(dsdn_net STATIC ${sources})
 set_property(TARGET dsdn_net PROPERTY HAS_QUIC ${quic_libraries})
 target_link_libraries(dsdn_net PUBLIC dsdn_build dsdn_log PkgConfig::UV
                                PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::CURL PkgConfig::CARES ${WSLAY_LIBRARY} ${NNG_LIBRARY} ${quic_libraries} OpenSSL::SSL PkgConfig::SODIUM)
-dsdn_split(dsdn_net EXCLUDE mux "proxy/(destinations|forward|outbound|rewrite)" channel loop_watch restart server/tunnel waker)
 dsdn_link_by_name()

@@ -17,7 +17,7 @@ if(DSDN_PROGRAMS)
   endforeach()
   install(TARGETS ${programs} RUNTIME COMPONENT programs)
   install(TARGETS dsdn-guest dsdn-wasi RUNTIME DESTINATION libexec/dsdn COMPONENT programs) # see dsdn_run_find_guest
-  if(TARGET dsdn-lan) # sinks/exec/helper_program.h looks for it here
+  if(TARGET dsdn-lan) # sinks/sandbox/helper_program.h looks for it here
     install(TARGETS dsdn-lan RUNTIME DESTINATION libexec/dsdn COMPONENT programs)
   endif()
   # Each program prints what makes a shell complete it.  Of the two folders for zsh one is Debian's.

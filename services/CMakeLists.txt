@@ -2,8 +2,8 @@ add_compile_options(${DSDN_UPPER_LAYER})
 
 pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus>=3.3)
 
-# The host, the sequencer, and one library for each daemon that runs on it (docs/explanation/architecture.md).
-set(services host sequencer coordinator ledger node validator gateway s3)
+# The host, the sequencer and the mirror (docs/explanation/architecture.md).
+set(services host sequencer)
 if(TARGET dsdn_mirror)
   list(APPEND services mirror)
 endif()
@@ -17,21 +17,11 @@ endforeach()
 target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                                PkgConfig::JANSSON PkgConfig::SODIUM)
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
-dsdn_split(dsdn_service_host INCLUDE "host/(light|p2p|backlog|checkpoints|declared_root|fallback|follower|health|height_cache|join(_fetch|_peers)?)"
-           "host/(log_damage|offer|openapi|pages|rejections|schema|seen|submission|tickets|tracker)")
-dsdn_embed(dsdn_service_host_core host/openapi_docs.html openapi_docs_html)
-dsdn_embed(dsdn_service_host_core host/openapi_docs.js openapi_docs_js)
-dsdn_embed(dsdn_service_ledger ../sdks/node/ledger.js ledger_client_js)
-pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
-target_link_libraries(dsdn_service_coordinator PUBLIC dsdn_service_sequencer PRIVATE PkgConfig::YAML)
-target_link_libraries(dsdn_service_ledger PUBLIC dsdn_service_sequencer PRIVATE PkgConfig::LMDB)
-target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)
-target_link_libraries(dsdn_service_validator PUBLIC dsdn_exec)
-target_link_libraries(dsdn_service_gateway PUBLIC dsdn_handler)
+dsdn_embed(dsdn_service_host host/openapi_docs.html openapi_docs_html)
+dsdn_embed(dsdn_service_host host/openapi_docs.js openapi_docs_js)
 if(TARGET dsdn_mirror)
   target_link_libraries(dsdn_service_mirror PUBLIC dsdn_mirror dsdn_nats)
 endif()
-target_link_libraries(dsdn_service_s3 PUBLIC dsdn_jwt PRIVATE OpenSSL::Crypto)
 
 # The child process for mDNS and port mapping.  Nothing else links these libraries, and of ours it links only the filters.
 pkg_check_modules(LAN IMPORTED_TARGET avahi-core miniupnpc)

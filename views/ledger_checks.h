@@ -20,7 +20,7 @@ enum ledger_note_kind {
     NOTE_STILL_BROKEN, /* repeats one, because another invariant has changed */
     NOTE_FAILED,       /* deadlines or migrations were undone */
     NOTE_RULES,        /* the first batch of new rules */
-    /* Only an audit adds these, after that note (audit/check/migration.h). */
+    /* Only an audit adds these, after that note (products/audit/check/migration.h). */
     NOTE_MIGRATION,     /* `count` movements, with their sum in `name` and the largest in `text` */
     NOTE_MIGRATED_ROWS, /* `count` rows of the table `name` */
     NOTE_KINDS

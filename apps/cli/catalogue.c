@@ -1,6 +1,6 @@
 #include "apps/cli/catalogue.h"
 
-#include "sinks/exec/ledger_module.h"
+#include "products/ledger/module/ledger_module.h"
 #include "statemachine/rules.h"
 
 #include <signal.h>

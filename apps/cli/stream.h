@@ -2,7 +2,7 @@
 #ifndef DSDN_APPS_CLI_STREAM_H
 #define DSDN_APPS_CLI_STREAM_H
 
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 
 #include <stdio.h>
 

@@ -4,11 +4,11 @@
 
 #include "adapters/primary.h"
 #include "apps/cli/cli.h"
-#include "services/coordinator/entries.h"
-#include "services/coordinator/genesis.h"
-#include "services/coordinator/roster.h"
-#include "services/coordinator/sample.h"
-#include "services/coordinator/service.h"
+#include "products/network/coordinator/entries.h"
+#include "products/network/coordinator/genesis.h"
+#include "products/network/coordinator/roster.h"
+#include "products/network/coordinator/sample.h"
+#include "products/network/coordinator/service.h"
 
 enum { PRIORITY_KEYS_MAX = 64 };
 

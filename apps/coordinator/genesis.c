@@ -1,6 +1,6 @@
 /* genesis.c: the commands `profile` and `genesis`. */
 #include "apps/coordinator/commands.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 
 /* Prints the JSON of a command that succeeded, and frees it. */
 static int print(int rc, struct dsdn_text *text, FILE *to, struct dsdn_error *error)

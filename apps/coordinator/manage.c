@@ -1,11 +1,11 @@
-/* manage.c: the commands that send requests to a running coordinator (services/coordinator/api.h). */
+/* manage.c: the commands that send requests to a running coordinator (products/network/coordinator/api.h). */
 #include "apps/coordinator/commands.h"
 #include "apps/cli/request.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "net/clock.h"
 #include "net/url.h"
-#include "services/coordinator/words.h"
+#include "products/network/coordinator/words.h"
 #include "sinks/publish/registration.h"
 
 

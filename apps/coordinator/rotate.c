@@ -3,8 +3,8 @@
 
 #include "log/key_file.h"
 #include "net/clock.h"
-#include "services/coordinator/handoff.h"
-#include "services/ledger/ledger_history.h"
+#include "products/network/coordinator/handoff.h"
+#include "products/ledger/service/ledger_history.h"
 
 #include <errno.h>
 #include <fcntl.h>

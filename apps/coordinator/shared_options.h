@@ -7,8 +7,8 @@
 
 #include "apps/cli/cli.h"
 #include "apps/coordinator/gas_price.h"
-#include "services/coordinator/genesis.h"
-#include "services/coordinator/service.h"
+#include "products/network/coordinator/genesis.h"
+#include "products/network/coordinator/service.h"
 
 /* Each program defines these two, which find the structs within its options. */
 struct coordinator_options *coordinator_options_of(void *options);

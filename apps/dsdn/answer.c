@@ -5,7 +5,7 @@
 #include "client/trail.h"
 #include "log/typed.h"
 #include "net/clock.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -3,7 +3,7 @@
 #include "log/json_value.h"
 #include "roles/dsdn.h"
 #include "roles/events.h"
-#include "sinks/images/catalog.h"
+#include "products/compute/images/catalog.h"
 #include "views/reports/proposals.h"
 #include "views/client/wallet.h"
 

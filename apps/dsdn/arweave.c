@@ -3,8 +3,8 @@
 
 #include "apps/cli/confirm.h"
 #include "apps/dsdn/bucket_settings.h"
-#include "client/arweave/export.h"
-#include "client/arweave/import.h"
+#include "products/storage/client/arweave/export.h"
+#include "products/storage/client/arweave/import.h"
 #include "client/key_backup.h"
 #include "client/local.h"
 #include "log/typed.h"

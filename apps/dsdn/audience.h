@@ -1,9 +1,9 @@
-/* audience.h: the user's choice of who may read a run (client/work/audience.h). */
+/* audience.h: the user's choice of who may read a run (products/compute/client/work/audience.h). */
 #ifndef DSDN_APPS_DSDN_AUDIENCE_H
 #define DSDN_APPS_DSDN_AUDIENCE_H
 
 #include "apps/dsdn/options.h"
-#include "client/deploy/intent.h"
+#include "products/compute/client/deploy/intent.h"
 
 /* --public, --private, --on and --yes.  --local is one of workload_options. */
 extern const struct cli_option audience_options[];

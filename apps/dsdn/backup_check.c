@@ -1,6 +1,6 @@
 #include "apps/dsdn/backup_check.h"
 
-#include "client/backup/notes.h"
+#include "products/storage/client/backup/notes.h"
 #include "client/servers.h"
 
 static int load_standard(void *self, struct dsdn_text *bytes, struct dsdn_error *error)

@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_BACKUP_CHECK_H
 
 #include "apps/dsdn/backup_server.h"
-#include "client/backup/check.h"
+#include "products/storage/client/backup/check.h"
 
 /* It stays in place.  backup_check_free is due for `check`. */
 struct visit_check {

@@ -1,12 +1,12 @@
 #include "apps/dsdn/backup_keys.h"
 
-#include "client/backup/enrol.h"
-#include "client/buckets/bucket_report.h"
-#include "client/buckets/spaces.h"
+#include "products/storage/client/backup/enrol.h"
+#include "products/storage/client/buckets/bucket_report.h"
+#include "products/storage/client/buckets/spaces.h"
 #include "client/key_backup.h"
 #include "client/money/rent.h"
 #include "log/key_file.h"
-#include "sinks/files/renewal.h"
+#include "products/storage/files/renewal.h"
 #include "views/tokens.h"
 
 #include <sodium.h>

@@ -1,14 +1,14 @@
 /* backup_monitor.c: judges a backup by the log and its holders, which needs no secret. */
 #include "apps/dsdn/backup_keys.h"
 
-#include "client/backup/choice.h"
-#include "client/backup/snapshots.h"
-#include "client/buckets/bucket_health.h"
-#include "client/buckets/bucket_lock.h"
-#include "client/files/lock.h"
+#include "products/storage/client/backup/choice.h"
+#include "products/storage/client/backup/snapshots.h"
+#include "products/storage/client/buckets/bucket_health.h"
+#include "products/storage/client/buckets/bucket_lock.h"
+#include "products/storage/client/files/lock.h"
 #include "client/money/rent.h"
 #include "log/text/duration.h"
-#include "sinks/files/renewal.h"
+#include "products/storage/files/renewal.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -3,8 +3,8 @@
 #define DSDN_APPS_DSDN_BACKUP_SERVER_H
 
 #include "apps/dsdn/places.h"
-#include "client/backup/restic.h"
-#include "services/s3/loopback.h"
+#include "products/storage/client/backup/restic.h"
+#include "products/storage/s3/loopback.h"
 
 struct backup_server {
     struct restic_host host;

@@ -1,10 +1,10 @@
 #include "apps/dsdn/bucket_settings.h"
 
-#include "client/buckets/space.h"
-#include "client/files/lock.h"
-#include "client/folders/address.h"
-#include "sinks/buckets/lock.h"
-#include "sinks/buckets/tier.h"
+#include "products/storage/client/buckets/space.h"
+#include "products/storage/client/files/lock.h"
+#include "products/storage/client/folders/address.h"
+#include "products/storage/buckets/lock.h"
+#include "products/storage/buckets/tier.h"
 
 #include <stdlib.h>
 #include <strings.h>

@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_BUCKET_SETTINGS_H
 
 #include "apps/dsdn/options.h"
-#include "sinks/buckets/space.h"
+#include "products/storage/buckets/space.h"
 
 /* Of `bucket create` and `bucket set`. */
 extern const struct cli_option bucket_setting_options[];

@@ -2,8 +2,8 @@
 #include "apps/dsdn/session.h"
 
 #include "apps/dsdn/bucket_settings.h"
-#include "client/files/car.h"
-#include "client/folders/address.h"
+#include "products/storage/client/files/car.h"
+#include "products/storage/client/folders/address.h"
 #include "client/key_backup.h"
 
 #include <unistd.h>

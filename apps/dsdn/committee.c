@@ -2,7 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/operator/committee.h"
-#include "client/work/workloads.h"
+#include "products/compute/client/work/workloads.h"
 #include "log/typed.h"
 #include "sinks/committee/optimistic.h"
 

@@ -9,9 +9,9 @@
 #include "apps/dsdn/result.h"
 #include "apps/dsdn/result_bucket.h"
 #include "apps/dsdn/run_each.h"
-#include "client/deploy/service/service.h"
+#include "products/compute/client/deploy/service/service.h"
 #include "client/key_backup.h"
-#include "sinks/exec/wasi/envelope.h"
+#include "products/compute/wasi/envelope.h"
 
 #include <errno.h>
 #include <fcntl.h>

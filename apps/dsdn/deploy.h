@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_DEPLOY_H
 
 #include "apps/dsdn/session.h"
-#include "client/deploy/run.h"
+#include "products/compute/client/deploy/run.h"
 
 struct deploy_options options_for_deploy(struct session *s, const char *name);
 

@@ -3,7 +3,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/dev/dev.h"
-#include "client/playground/playground.h"
+#include "products/compute/client/playground/playground.h"
 #include "log/system/env_file.h"
 #include "log/typed.h"
 #include "net/clock.h"

@@ -1,7 +1,7 @@
 #include "apps/dsdn/excludes.h"
 
 #include "log/typed.h"
-#include "sinks/patterns/exclusions.h"
+#include "products/storage/patterns/exclusions.h"
 
 #include <limits.h>
 #include <sys/stat.h>

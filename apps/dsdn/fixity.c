@@ -1,8 +1,8 @@
 #include "apps/dsdn/fixity.h"
 
-#include "client/buckets/bucket_report.h"
+#include "products/storage/client/buckets/bucket_report.h"
 #include "client/describe.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 #include "views/events.h"
 
 #include <stdlib.h>

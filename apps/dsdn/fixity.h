@@ -5,8 +5,8 @@
 #ifndef DSDN_APPS_DSDN_FIXITY_H
 #define DSDN_APPS_DSDN_FIXITY_H
 
-#include "client/buckets/copy_check.h"
-#include "client/folders/verify.h"
+#include "products/storage/client/buckets/copy_check.h"
+#include "products/storage/client/folders/verify.h"
 
 struct fixity_report {
     const uint8_t *genesis;

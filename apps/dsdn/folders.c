@@ -4,11 +4,11 @@
 
 #include "apps/dsdn/bucket_settings.h"
 #include "apps/dsdn/excludes.h"
-#include "client/buckets/outdated.h"
-#include "client/files/tier.h"
+#include "products/storage/client/buckets/outdated.h"
+#include "products/storage/client/files/tier.h"
 #include "log/typed.h"
 #include "views/address.h"
-#include "sinks/buckets/seal.h"
+#include "products/storage/buckets/seal.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -3,10 +3,10 @@
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/lock.h"
-#include "client/buckets/bucket_census.h"
-#include "client/buckets/bucket_history.h"
-#include "client/buckets/bucket_lock.h"
-#include "client/files/lock.h"
+#include "products/storage/client/buckets/bucket_census.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/storage/client/buckets/bucket_lock.h"
+#include "products/storage/client/files/lock.h"
 #include "views/events.h"
 
 #include <inttypes.h>

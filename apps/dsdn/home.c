@@ -3,7 +3,7 @@
 #include "apps/dsdn/session.h"
 
 #include "adapters/primary.h"
-#include "client/deploy/template.h"
+#include "products/compute/client/deploy/template.h"
 #include "client/key_backup.h"
 #include "log/private_dir.h"
 #include "services/host/follower.h"

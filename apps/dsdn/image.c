@@ -1,10 +1,10 @@
 /* image.c: `image`: lists and publishes the bases and machines of a catalog. */
 #include "apps/dsdn/image_build.h"
 
-#include "client/catalog/publish.h"
-#include "client/deploy/outgoing.h"
+#include "products/compute/client/catalog/publish.h"
+#include "products/compute/client/deploy/outgoing.h"
 #include "client/money/rent.h"
-#include "sinks/exec/qemu/machine.h"
+#include "products/compute/runtimes/qemu/machine.h"
 #include "views/address.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_IMAGE_H
 
 #include "apps/dsdn/session.h"
-#include "client/deploy/program.h"
+#include "products/compute/client/deploy/program.h"
 
 extern const struct cli_option image_options[], publisher_option[];
 

@@ -1,7 +1,7 @@
 #include "apps/dsdn/image_build.h"
 
-#include "client/images/javascript.h"
-#include "sinks/exec/qemu/machine.h"
+#include "products/compute/client/images/javascript.h"
+#include "products/compute/runtimes/qemu/machine.h"
 #include "views/amounts.h"
 
 /* llama is last, because it alone needs more than Debian. */

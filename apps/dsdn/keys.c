@@ -7,7 +7,7 @@
 #include "log/key_file.h"
 #include "log/ssh_agent.h"
 #include "log/typed.h"
-#include "sinks/files/shares.h"
+#include "products/storage/files/shares.h"
 #include "views/address.h"
 
 #include <limits.h>

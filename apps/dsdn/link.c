@@ -4,10 +4,10 @@
 #include "apps/dsdn/options.h"
 
 #include "log/io.h"
-#include "sinks/exec/wasi/initialize.h"
-#include "sinks/exec/wasi/link.h"
-#include "sinks/exec/wasm.h"
-#include "sinks/files/output.h"
+#include "products/compute/wasi/initialize.h"
+#include "products/compute/wasi/link.h"
+#include "sinks/wasm/wasm.h"
+#include "sinks/output/output.h"
 
 #include <stdlib.h>
 

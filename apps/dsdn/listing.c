@@ -4,7 +4,7 @@
 #include "apps/dsdn/versions.h"
 
 #include "roles/storage/chunk.h"
-#include "sinks/files/format.h"
+#include "products/storage/files/format/format.h"
 
 #include <inttypes.h>
 #include <sys/stat.h>

@@ -3,8 +3,8 @@
 
 #include "apps/cli/confirm.h"
 #include "apps/dsdn/places.h"
-#include "client/buckets/bucket_lock.h"
-#include "client/files/lock.h"
+#include "products/storage/client/buckets/bucket_lock.h"
+#include "products/storage/client/files/lock.h"
 #include "sinks/transfer/search.h"
 #include "views/tokens.h"
 

@@ -1,7 +1,7 @@
 /* manifest.c: `manifest` and `blocked`. */
 #include "apps/dsdn/session.h"
 
-#include "client/files/manifest.h"
+#include "products/storage/client/files/manifest.h"
 
 static int command_manifest(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {

@@ -1,9 +1,9 @@
 /* market.c: `market`.  The work is in client/wallet/trade.h, and the text in views/market. */
 #include "apps/dsdn/image.h"
 
-#include "client/catalog/publish.h"
+#include "products/compute/client/catalog/publish.h"
 #include "client/wallet/trade.h"
-#include "client/work/terms.h"
+#include "products/compute/client/work/terms.h"
 #include "views/market/market.h"
 
 /* Options that only this file reads. */

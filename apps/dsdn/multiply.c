@@ -3,8 +3,8 @@
 #include "apps/dsdn/result_bucket.h"
 #include "apps/dsdn/session.h"
 
-#include "client/work/matrix_file.h"
-#include "client/work/product.h"
+#include "products/compute/client/work/matrix_file.h"
+#include "products/compute/client/work/product.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* network.c: `dsdn network status`. */
 #include "apps/dsdn/session.h"
 
-#include "client/deploy/tool.h"
+#include "client/tool.h"
 #include "apps/dsdn/drift_report.h"
 #include "client/operator/operator.h"
 #include "client/operator/survey.h"

@@ -2,8 +2,8 @@
 #include "apps/dsdn/options.h"
 
 #include "apps/dsdn/language.h"
-#include "services/host/read_payer.h"
-#include "sinks/exec/wasi/envelope.h"
+#include "products/storage/remote/read_payer.h"
+#include "products/compute/wasi/envelope.h"
 #include "sinks/node/node.h"
 
 #include <stdlib.h>

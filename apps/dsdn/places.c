@@ -1,12 +1,12 @@
 #include "apps/dsdn/places.h"
 
-#include "client/deploy/store.h"
+#include "products/compute/client/deploy/store.h"
 #include "client/key_backup.h"
-#include "client/folders/meter.h"
-#include "client/buckets/space_rent.h"
+#include "products/storage/client/folders/meter.h"
+#include "products/storage/client/buckets/space_rent.h"
 #include "log/typed.h"
 #include "roles/storage/chunk.h"
-#include "sinks/gateway/label.h"
+#include "products/storage/gateway/label.h"
 
 #include <inttypes.h>
 #include <sys/param.h>

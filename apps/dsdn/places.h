@@ -1,11 +1,11 @@
-/* places.h: a command's use of client/folders/: its space, the address that it works on, and what it prints. */
+/* places.h: a command's use of products/storage/client/folders/: its space, the address that it works on, and what it prints. */
 #ifndef DSDN_APPS_DSDN_PLACES_H
 #define DSDN_APPS_DSDN_PLACES_H
 
 #include "apps/dsdn/session.h"
-#include "client/buckets/bucket_history.h"
-#include "client/buckets/bucket_report.h"
-#include "client/folders/folders.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/storage/client/buckets/bucket_report.h"
+#include "products/storage/client/folders/folders.h"
 
 #include <limits.h>
 

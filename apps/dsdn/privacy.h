@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_PRIVACY_H
 
 #include "apps/dsdn/session.h"
-#include "client/work/privacy.h"
+#include "products/compute/client/work/privacy.h"
 
 /* It asks on the terminal, if there is one and --yes is not given.  `on` must stay valid. */
 struct privacy privacy_of(const struct options *o, const struct cli_list *on);

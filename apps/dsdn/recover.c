@@ -1,13 +1,13 @@
 #include "apps/dsdn/recover.h"
 
 #include "apps/dsdn/backup_server.h"
-#include "client/backup/restore.h"
-#include "client/buckets/bucket_lock.h"
-#include "client/buckets/bucket_recover.h"
-#include "client/folders/transplant.h"
+#include "products/storage/client/backup/restore.h"
+#include "products/storage/client/buckets/bucket_lock.h"
+#include "products/storage/client/buckets/bucket_recover.h"
+#include "products/storage/client/folders/transplant.h"
 #include "log/key_file.h"
 #include "roles/tables.h"
-#include "services/host/read_advice.h"
+#include "products/storage/remote/read_advice.h"
 #include "views/events.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* restore.c: `undelete`, `bucket undelete` and `bucket restore`. */
 #include "apps/dsdn/versions.h"
 
-#include "client/buckets/bucket_restore.h"
+#include "products/storage/client/buckets/bucket_restore.h"
 #include "log/typed.h"
 
 #include <stdlib.h>

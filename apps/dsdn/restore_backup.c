@@ -4,11 +4,11 @@
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/lock.h"
 #include "apps/dsdn/recover.h"
-#include "client/backup/restore.h"
-#include "client/backup/snapshots.h"
-#include "client/backup/spares.h"
-#include "client/buckets/outdated.h"
-#include "services/host/read_advice.h"
+#include "products/storage/client/backup/restore.h"
+#include "products/storage/client/backup/snapshots.h"
+#include "products/storage/client/backup/spares.h"
+#include "products/storage/client/buckets/outdated.h"
+#include "products/storage/remote/read_advice.h"
 
 #include <stdlib.h>
 

@@ -3,14 +3,14 @@
 
 #include "apps/dsdn/deploy.h"
 #include "apps/dsdn/result_bucket.h"
-#include "client/folders/address.h"
+#include "products/storage/client/folders/address.h"
 #include "client/local.h"
-#include "client/work/product.h"
-#include "client/work/workloads.h"
+#include "products/compute/client/work/product.h"
+#include "products/compute/client/work/workloads.h"
 #include "log/typed.h"
 #include "roles/work/queries.h"
-#include "sinks/exec/wasi/folder.h"
-#include "sinks/files/output.h"
+#include "products/compute/wasi/folder.h"
+#include "sinks/output/output.h"
 #include "views/reports/report_workload.h"
 
 #include <errno.h>

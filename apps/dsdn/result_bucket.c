@@ -1,6 +1,6 @@
 #include "apps/dsdn/result_bucket.h"
 
-#include "client/folders/address.h"
+#include "products/storage/client/folders/address.h"
 #include "client/key_backup.h"
 
 #include <signal.h>

@@ -1,9 +1,9 @@
-/* result_bucket.h: --output with a folder of a bucket (client/deploy/run_output.h). */
+/* result_bucket.h: --output with a folder of a bucket (products/compute/client/deploy/run_output.h). */
 #ifndef DSDN_APPS_DSDN_RESULT_BUCKET_H
 #define DSDN_APPS_DSDN_RESULT_BUCKET_H
 
 #include "apps/dsdn/session.h"
-#include "client/deploy/run_output.h"
+#include "products/compute/client/deploy/run_output.h"
 
 /* --output for `run` and `result`. */
 extern const struct cli_option result_output_option[];

@@ -7,14 +7,14 @@
 #include "apps/dsdn/result_bucket.h"
 #include "apps/dsdn/run_each.h"
 
-#include "client/deploy/project.h"
-#include "client/deploy/service/service.h"
-#include "client/folders/address.h"
+#include "products/compute/client/deploy/project.h"
+#include "products/compute/client/deploy/service/service.h"
+#include "products/storage/client/folders/address.h"
 #include "client/local.h"
-#include "client/work/job.h"
-#include "client/work/workloads.h"
+#include "products/compute/client/work/job.h"
+#include "products/compute/client/work/workloads.h"
 #include "roles/work/queries.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 #include "views/tokens.h"
 
 #include <errno.h>

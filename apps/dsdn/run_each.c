@@ -3,9 +3,9 @@
 #include "apps/dsdn/image.h"
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/result_bucket.h"
-#include "client/buckets/bucket_pins.h"
-#include "client/deploy/each/each.h"
-#include "client/folders/address.h"
+#include "products/storage/client/buckets/bucket_pins.h"
+#include "products/compute/client/deploy/each/each.h"
+#include "products/storage/client/folders/address.h"
 #include "client/key_backup.h"
 #include "views/tokens.h"
 

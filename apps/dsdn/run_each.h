@@ -1,9 +1,10 @@
-/* run_each.h: --each of `run` and `exec` (client/deploy/each/each.h), and the limit of any run's cost. */
+/* run_each.h: --each of `run` and `exec` (products/compute/client/deploy/each/each.h), and the limit of any
+ * run's cost. */
 #ifndef DSDN_APPS_DSDN_RUN_EACH_H
 #define DSDN_APPS_DSDN_RUN_EACH_H
 
 #include "apps/dsdn/session.h"
-#include "client/deploy/program.h"
+#include "products/compute/client/deploy/program.h"
 
 /* --each and --group; --max-cost. */
 extern const struct cli_option each_options[], max_cost_option[];

@@ -1,15 +1,15 @@
 /* s3.c: `dsdn s3`: the data directory and the access keys of the S3 gateway. */
 #include "apps/dsdn/session.h"
 
-#include "client/buckets/space_rent.h"
+#include "products/storage/client/buckets/space_rent.h"
 #include "client/gateways.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "net/http.h"
 #include "net/url.h"
-#include "services/host/s3_directory.h"
-#include "sinks/s3/sigv4.h"
+#include "products/storage/remote/s3_directory.h"
+#include "products/storage/formats/s3/sigv4.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "roles/protocol.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 #include "sinks/publish/draft.h"
 #include "sinks/safety/safety.h"
 #include "views/address.h"

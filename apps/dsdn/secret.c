@@ -1,7 +1,7 @@
 /* secret.c: `secret`. */
 #include "apps/dsdn/deploy.h"
 
-#include "client/deploy/service/service.h"
+#include "products/compute/client/deploy/service/service.h"
 #include "log/lines.h"
 
 #include <errno.h>

@@ -5,8 +5,8 @@
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/privacy.h"
 #include "apps/dsdn/service_files.h"
-#include "client/backup/schedule.h"
-#include "client/deploy/service/service.h"
+#include "products/storage/client/backup/schedule.h"
+#include "products/compute/client/deploy/service/service.h"
 #include "roles/amount.h"
 #include "views/tokens.h"
 

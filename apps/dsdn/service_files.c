@@ -1,7 +1,7 @@
 #include "apps/dsdn/service_files.h"
 
 #include "apps/dsdn/places.h"
-#include "client/deploy/service/written.h"
+#include "products/compute/client/deploy/service/written.h"
 #include "log/typed.h"
 
 #define SIZE(bytes) meter_size((bytes), (char[METER_SIZE_CAP]){0})

@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_SERVICE_FILES_H
 
 #include "apps/dsdn/deploy.h"
-#include "client/deploy/service/written.h"
+#include "products/compute/client/deploy/service/written.h"
 
 /* For `service status`.  It only warns if they cannot be listed. */
 void summarize_service_files(struct session *s, const struct deploy_options *options, bool has_active_node);

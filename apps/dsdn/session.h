@@ -5,7 +5,7 @@
 #include "apps/dsdn/language.h"
 #include "apps/dsdn/options.h"
 #include "client/agent.h"
-#include "client/folders/meter.h"
+#include "products/storage/client/folders/meter.h"
 
 enum { SESSION_SAID_MAX = 128 };
 

@@ -4,7 +4,7 @@
 #define DSDN_APPS_DSDN_STORED_H
 
 #include "apps/dsdn/places.h"
-#include "client/buckets/chunk_list.h"
+#include "products/storage/client/buckets/chunk_list.h"
 
 struct stored {
     struct visit visit; /* only its session stays open */

@@ -9,14 +9,14 @@
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/fixity.h"
 #include "apps/dsdn/places.h"
-#include "client/buckets/bucket_health.h"
-#include "client/buckets/damage.h"
-#include "client/buckets/outdated.h"
+#include "products/storage/client/buckets/bucket_health.h"
+#include "products/storage/client/buckets/damage.h"
+#include "products/storage/client/buckets/outdated.h"
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/private_dir.h"
 #include "roles/storage/queries.h"
-#include "sinks/buckets/unshared.h"
+#include "products/storage/buckets/unshared.h"
 #include "views/tokens.h"
 
 #include <inttypes.h>

@@ -2,8 +2,8 @@
 #include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/excludes.h"
-#include "client/buckets/bucket_versions.h"
-#include "sinks/buckets/lock.h"
+#include "products/storage/client/buckets/bucket_versions.h"
+#include "products/storage/buckets/lock.h"
 #include "views/events.h"
 
 #include <inttypes.h>

@@ -8,10 +8,10 @@
 #define DSDN_APPS_HOST_COMMANDS_H
 
 #include "apps/cli/cli.h"
-#include "services/coordinator/genesis.h"
-#include "services/coordinator/service.h"
+#include "products/network/coordinator/genesis.h"
+#include "products/network/coordinator/service.h"
 #include "services/host/invitation.h"
-#include "services/validator/validator.h"
+#include "products/network/validator/validator.h"
 
 #include <limits.h>
 

@@ -5,7 +5,7 @@
 #include "log/store/system/remove_tree.h"
 #include "log/private_dir.h"
 #include "net/link/identity.h"
-#include "services/coordinator/ceremony.h"
+#include "products/network/coordinator/ceremony.h"
 
 #include <stdlib.h>
 #include <unistd.h>

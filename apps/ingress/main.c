@@ -1,8 +1,8 @@
 /* main.c: dsdn-ingress: its options. */
 #include "apps/cli/daemon.h"
 #include "roles/dsdn.h"
-#include "services/gateway/gateway.h"
-#include "services/host/read_payer.h"
+#include "products/network/gateway/gateway.h"
+#include "products/storage/remote/read_payer.h"
 
 static bool read_budget(void *options, const char *text)
 {

@@ -4,7 +4,7 @@
 #include "roles/dsdn.h"
 #include "services/mirror/mirror.h"
 #ifdef DSDN_PHANTOM
-#include "phantom/views/register.h"
+#include "products/phantom/views/register.h"
 #endif
 
 #include <string.h>

@@ -5,8 +5,8 @@
 #include "net/clock.h"
 #include "roles/dsdn.h"
 #include "services/host/p2p/peering.h"
-#include "services/node/procedures.h"
-#include "sinks/files/output.h"
+#include "products/storage/node/procedures.h"
+#include "sinks/output/output.h"
 #include "sinks/node/node.h"
 #include "views/amounts.h"
 

@@ -7,7 +7,7 @@
 #include "services/host/p2p/peering.h"
 #include "services/host/placeholder.h"
 #include "services/host/service.h"
-#include "services/node/node.h"
+#include "products/network/node/node.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -1,8 +1,8 @@
 /* commands.c: the table of commands. */
 #include "apps/replay/commands.h"
 
-#include "audit/audit.h"
-#include "audit/optional.h"
+#include "products/audit/audit.h"
+#include "products/audit/optional.h"
 
 /* Runs a command that the audit library implements. */
 static int command_audit(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)

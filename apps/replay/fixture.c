@@ -3,9 +3,9 @@
 #include "apps/replay/commands.h"
 
 #include "apps/replay/progress.h"
-#include "audit/fixture/fixture.h"
-#include "audit/fuzz/fuzz.h"
-#include "audit/plan/ignored.h"
+#include "products/audit/fixture/fixture.h"
+#include "products/audit/fuzz/fuzz.h"
+#include "products/audit/plan/ignored.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "roles/fixture/fixture_extracted.h"

@@ -1,8 +1,8 @@
 /* main.c: dsdn-replay: signals, and how it tells what went wrong. */
 #include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
-#include "audit/books/database.h"
-#include "audit/plan/reading.h"
+#include "products/audit/books/database.h"
+#include "products/audit/plan/reading.h"
 #include "roles/dsdn.h"
 #include "views/output.h"
 
@@ -13,10 +13,10 @@
 #include "log/typed.h"
 #include "statemachine/state_dir.h"
 #ifdef DSDN_PHANTOM
-#include "audit/derive/source.h"
-#include "phantom/node/derive.h"
-#include "phantom/views/register.h"
-#include "audit/tools/compute.h"
+#include "products/audit/derive/source.h"
+#include "products/phantom/node/derive.h"
+#include "products/phantom/views/register.h"
+#include "products/compute/audit/compute.h"
 #endif
 
 #include <errno.h>

@@ -2,10 +2,10 @@
 
 #include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
-#include "audit/tell/shell_line.h"
+#include "products/audit/tell/shell_line.h"
 #include "log/base.h"
 #include "net/url.h"
-#include "sinks/exec/wasi/envelope.h"
+#include "products/compute/wasi/envelope.h"
 
 #include <ctype.h>
 

@@ -3,7 +3,7 @@
 #define DSDN_APPS_REPLAY_OPTIONS_H
 
 #include "apps/cli/cli.h"
-#include "audit/options.h"
+#include "products/audit/options.h"
 
 /* Strings belong to argv. */
 #define FROM_CHECKPOINT "checkpoint:"

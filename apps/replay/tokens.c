@@ -1,6 +1,6 @@
 #include "apps/replay/tokens.h"
 
-#include "audit/derive/celestia.h"
+#include "products/audit/derive/celestia.h"
 #include "log/text/node_url.h"
 #include "log/typed.h"
 #include "net/http.h"

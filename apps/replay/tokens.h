@@ -7,7 +7,7 @@
 #ifndef DSDN_APPS_REPLAY_TOKENS_H
 #define DSDN_APPS_REPLAY_TOKENS_H
 
-#include "audit/options.h"
+#include "products/audit/options.h"
 
 /* Sets o->tokens, and takes #token-file=FILE off the arguments, the witnesses and --seed-from.  What it
  * allocates lasts as long as the process.  USAGE. */

@@ -3,11 +3,11 @@
 #include "log/text/duration.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
-#include "services/host/read_payer.h"
-#include "services/host/s3_directory.h"
-#include "services/s3/daemon.h"
-#include "sinks/buckets/lifecycle.h"
-#include "sinks/files/format.h"
+#include "products/storage/remote/read_payer.h"
+#include "products/storage/remote/s3_directory.h"
+#include "products/storage/s3/daemon.h"
+#include "products/storage/buckets/lifecycle.h"
+#include "products/storage/files/format/format.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
 #ifndef DSDN_APPS_VALIDATOR_DUTY_OPTIONS_H
 #define DSDN_APPS_VALIDATOR_DUTY_OPTIONS_H
 
-#include "services/validator/validator.h"
+#include "products/network/validator/validator.h"
 
 static inline bool read_price_source(void *options, const char *text)
 {

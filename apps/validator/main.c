@@ -4,7 +4,7 @@
 #include "apps/validator/govern/govern.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
-#include "services/validator/validator.h"
+#include "products/network/validator/validator.h"
 
 #include <stdio.h>
 

@@ -1,12 +1,12 @@
-/* main.c: dsdn-wasi, the interpreter in the base `wasi` (sinks/exec/wasi/in_image.h).
+/* main.c: dsdn-wasi, the interpreter in the base `wasi` (products/compute/wasi/in_image.h).
  * A module that does not return ends it with SIGABRT. */
 #include "log/io.h"
 #include "log/store/system/remove_tree.h"
 #include "roles/wasm/machine.h"
-#include "sinks/exec/wasi/folder.h"
-#include "sinks/exec/wasi/in_image.h"
-#include "sinks/exec/wasi/link.h"
-#include "sinks/exec/workload.h"
+#include "products/compute/wasi/folder.h"
+#include "products/compute/wasi/in_image.h"
+#include "products/compute/wasi/link.h"
+#include "products/compute/workload/workload.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #define DSDN_CLIENT_FEE_H
 
 #include "client/agent.h"
-#include "services/host/payer.h"
+#include "products/storage/remote/payer.h"
 
 static inline struct payer client_payer(const struct dsdn *a)
 {

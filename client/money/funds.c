@@ -1,15 +1,15 @@
 #include "client/money/funds.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "client/light.h"
 #include "client/money/rent.h"
 #include "client/money/service_costs.h"
 #include "client/servers.h"
-#include "client/work/work_account.h"
+#include "client/money/work_account.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "services/host/light_paid.h"
-#include "services/host/read_days.h"
+#include "products/storage/remote/read_days.h"
 
 #include <dirent.h>
 #include <fnmatch.h>

@@ -4,7 +4,7 @@
 #define DSDN_CLIENT_FUNDS_H
 
 #include "client/agent.h"
-#include "services/host/forecast.h"
+#include "products/storage/remote/forecast.h"
 
 /* All within a call.  client_forecast_open is forecast_open with what this home and its key know; `has_nights`
  * assumes nightly backups even if it knows of none. */

@@ -3,7 +3,7 @@
 
 #include "client/money/fee.h"
 #include "client/money/renewal.h"
-#include "client/work/work_account.h"
+#include "client/money/work_account.h"
 #include "roles/amount.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
@@ -17,8 +17,8 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/spread.h"
-#include "sinks/buckets/features.h"
-#include "sinks/files/layout.h"
+#include "products/storage/buckets/features.h"
+#include "products/storage/files/layout.h"
 #include "statemachine/clock.h"
 #include "statemachine/partial.h"
 

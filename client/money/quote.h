@@ -3,9 +3,9 @@
 #define DSDN_CLIENT_QUOTE_H
 
 #include "client/agent.h"
-#include "services/host/rent_keeper.h"
-#include "sinks/files/durability.h"
-#include "sinks/files/format.h"
+#include "products/storage/remote/rent_keeper.h"
+#include "products/storage/files/durability.h"
+#include "products/storage/files/format/format.h"
 
 struct quote {
     uint64_t size;   /* of the file, bytes */

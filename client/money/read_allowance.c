@@ -1,7 +1,7 @@
 #include "client/money/read_allowance.h"
 
 #include "roles/amount.h"
-#include "services/host/read_budget.h"
+#include "products/storage/remote/read_budget.h"
 #include "sinks/transfer/credit.h"
 #include "views/tokens.h"
 

@@ -1,6 +1,6 @@
 #include "client/money/renewal.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "client/light.h"
 #include "client/money/fee.h"
 #include "client/money/rent.h"
@@ -10,7 +10,7 @@
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
-#include "sinks/files/renewal.h"
+#include "products/storage/files/renewal.h"
 #include "views/tokens.h"
 
 #include <sys/param.h>

@@ -1,14 +1,14 @@
 #include "client/money/rent.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "client/light.h"
 #include "client/money/fee.h"
 #include "client/money/funds.h"
 #include "client/money/renewal.h"
 #include "client/money/service_costs.h"
-#include "client/work/work_account.h"
+#include "client/money/work_account.h"
 #include "roles/chain/price.h"
-#include "sinks/files/renewal.h"
+#include "products/storage/files/renewal.h"
 #include "views/tokens.h"
 
 #include "roles/amount.h"

@@ -3,7 +3,7 @@
 #define DSDN_CLIENT_RENT_H
 
 #include "client/money/quote.h"
-#include "sinks/files/outlook.h"
+#include "products/storage/files/outlook.h"
 
 enum { RENT_WRITE_DAYS = 30 }; /* that a write pays for by default */
 
@@ -28,7 +28,7 @@ struct dsdn_rent_view client_rent_view(const struct dsdn *a, const uint8_t owner
 struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t owner[32]);
 bool client_rent_renews(const struct dsdn *a, const uint8_t owner[32]);
 
-/* These apply services/host/rent_keeper.h to our key, or to a space of ours. */
+/* These apply products/storage/remote/rent_keeper.h to our key, or to a space of ours. */
 struct rent_keeper client_rent_keeper(const struct dsdn *a, const uint8_t owner[32]);
 void client_rent_record(const struct dsdn *a, const uint8_t owner[32], const struct rent_keeper *keeper,
                         uint64_t days, uint64_t paying);

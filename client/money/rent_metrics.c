@@ -1,8 +1,8 @@
 /* rent_metrics.c: the rent in the text format of Prometheus. */
 #include "client/money/rent.h"
 
-#include "client/buckets/space.h"
-#include "sinks/files/output.h"
+#include "products/storage/client/buckets/space.h"
+#include "sinks/output/output.h"
 
 #include <inttypes.h>
 

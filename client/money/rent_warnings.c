@@ -1,11 +1,11 @@
 /* rent_warnings.c: warns of leases that are about to end, or have ended. */
 #include "client/money/rent.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "client/money/funds.h"
 #include "client/servers.h"
 #include "roles/chain/queries.h"
-#include "sinks/files/renewal.h"
+#include "products/storage/files/renewal.h"
 #include "views/tokens.h"
 
 static void warn_of_server_limit(const struct dsdn *a, const char *name, const uint8_t key[32])

@@ -2,9 +2,9 @@
 
 #include "client/light.h"
 #include "services/host/light_paid.h"
-#include "services/host/payer.h"
-#include "sinks/files/renewal.h"
-#include "sinks/service/description.h"
+#include "products/storage/remote/payer.h"
+#include "products/storage/files/renewal.h"
+#include "products/compute/service/description.h"
 #include "statemachine/partial.h"
 
 #include <dirent.h>

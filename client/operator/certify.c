@@ -1,6 +1,6 @@
 #include "client/operator/certify.h"
 
-#include "client/files/probe.h"
+#include "products/storage/client/files/probe.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"

@@ -2,7 +2,7 @@
 
 #include "client/coordinator_peers.h"
 #include "client/operator/survey.h"
-#include "client/work/workloads.h"
+#include "products/compute/client/work/workloads.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "roles/tables.h"

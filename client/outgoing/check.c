@@ -1,8 +1,8 @@
 #include "client/outgoing/check.h"
 
-#include "client/deploy/intent.h"
-#include "client/images/context.h"
-#include "sinks/files/secrets.h"
+#include "products/compute/client/deploy/intent.h"
+#include "products/compute/client/images/context.h"
+#include "products/storage/files/secrets.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* check.h: the one check for secrets (docs/reference/deploy.md, "Secrets").  Every deployment and run passes
- * it (client/deploy/outgoing.h), and so does every public upload and export (upload.h).
+ * it (products/compute/client/deploy/outgoing.h), and so does every public upload and export (upload.h).
  *
  *     surroundings_learn(&o.around, ...);    first, each folder whose .env files count
  *     surroundings_enter(&o.around, ...);    the folder to which the next names belong
@@ -11,7 +11,7 @@
 #ifndef DSDN_CLIENT_OUTGOING_CHECK_H
 #define DSDN_CLIENT_OUTGOING_CHECK_H
 
-#include "client/images/layer_files.h"
+#include "products/compute/client/images/layer_files.h"
 #include "client/outgoing/surroundings.h"
 
 /* The running version of a service.  `open` gives the layer that this one of the new image replaces, or

@@ -3,7 +3,7 @@
 #ifndef DSDN_CLIENT_OUTGOING_DOTENV_H
 #define DSDN_CLIENT_OUTGOING_DOTENV_H
 
-#include "client/images/image.h"
+#include "products/compute/client/images/image.h"
 
 /* The length of the name of an environment variable at the start of `text`. */
 size_t variable_name_len(const char *text);

@@ -2,7 +2,7 @@
 
 #include "client/outgoing/dotenv.h"
 #include "log/lines.h"
-#include "sinks/patterns/private_files.h"
+#include "products/storage/patterns/private_files.h"
 
 #include <ctype.h>
 #include <fnmatch.h>

@@ -6,8 +6,8 @@
 #ifndef DSDN_CLIENT_OUTGOING_SECRETS_H
 #define DSDN_CLIENT_OUTGOING_SECRETS_H
 
-#include "client/images/file_content.h"
-#include "client/images/image.h"
+#include "client/file_content.h"
+#include "products/compute/client/images/image.h"
 
 /* Both lists end with NULL.  The case of an extension is ignored. */
 bool secrets_name_is(const char *const *patterns, const char *name);

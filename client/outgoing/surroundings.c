@@ -3,7 +3,7 @@
 #include "log/array.h"
 #include "log/io.h"
 #include "log/typed.h"
-#include "sinks/patterns/private_files.h"
+#include "products/storage/patterns/private_files.h"
 
 #include <errno.h>
 #include <fcntl.h>

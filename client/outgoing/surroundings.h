@@ -8,7 +8,7 @@
 
 #include "client/dsdn.h"
 #include "client/outgoing/secrets.h"
-#include "sinks/patterns/exclusions.h"
+#include "products/storage/patterns/exclusions.h"
 #include "views/reports/report.h"
 
 enum ignore_file { IGNORE_GIT, IGNORE_DOCKER, IGNORE_FILES };

@@ -1,6 +1,6 @@
 #include "client/wallet/invoice_names.h"
 
-#include "client/buckets/spaces.h"
+#include "products/storage/client/buckets/spaces.h"
 #include "client/servers.h"
 #include "log/array.h"
 #include "roles/tables.h"

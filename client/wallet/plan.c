@@ -12,7 +12,7 @@
 #include "roles/governance/queries.h"
 #include "roles/protocol.h"
 #include "roles/registry/queries.h"
-#include "services/host/payer.h"
+#include "products/storage/remote/payer.h"
 #include "statemachine/clock.h"
 #include "views/reports/account.h"
 #include "views/words/reasons.h"

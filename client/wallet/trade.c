@@ -1,8 +1,8 @@
 #include "client/wallet/trade.h"
 
-#include "client/files/names.h"
-#include "client/work/job.h"
-#include "client/work/workloads.h"
+#include "products/storage/client/files/names.h"
+#include "products/compute/client/work/job.h"
+#include "products/compute/client/work/workloads.h"
 #include "log/text/number.h"
 #include "roles/book/book.h"
 #include "roles/chain/price.h"

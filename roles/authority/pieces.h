@@ -17,7 +17,7 @@ struct dsdn_pieces {
 };
 
 /* New pieces are assigned in the order of their stripe, because owners compare the result with that plan
- * (sinks/files/exposure.h).  dsdn_pieces_sort brings the pieces of each stripe in a list together, in that order. */
+ * (sinks/transfer/exposure.h).  dsdn_pieces_sort brings the pieces of each stripe in a list together, in that order. */
 void dsdn_pieces_sort(const struct dsdn_state *s, uint32_t *chunks, uint32_t cnt);
 
 /* dsdn_piece_waits: the chunk is a piece that `probed` says must wait, or it follows one in such a list. */

@@ -1,7 +1,7 @@
 /* machine.h: the machine that a WebAssembly workload runs on, as everybody agrees on it (docs/formats/wasm.md): cells, eight
  * areas of bytes, registers, and the hashes of its states.
  *
- * Who runs a workload fast (sinks/exec/wasm.h) and who judges one step of it (roles/wasm/judge.h) share this
+ * Who runs a workload fast (sinks/wasm/wasm.h) and who judges one step of it (roles/wasm/judge.h) share this
  * header and nothing else: no code that carries out a cell is common to both. */
 #ifndef DSDN_ROLES_WASM_MACHINE_H
 #define DSDN_ROLES_WASM_MACHINE_H

@@ -2,7 +2,7 @@
  *
  * Every eligible worker gets a ticket, which is a hash of the workload's key and of the node's key and salt.  The lowest tickets
  * win.  Nothing in a ticket is the sequencer's choice, so a submitter knows the order before anybody else learns the key, and can
- * check the result against it (client/work/draw.h).  What a node did with other workloads does not count: anybody can overload it. */
+ * check the result against it (products/compute/client/work/draw.h).  What a node did with other workloads does not count: anybody can overload it. */
 #include "log/hash.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"

@@ -2,12 +2,12 @@
  * The handle keeps what it has read of the journal, its sessions with nodes, and the space itself during a series of writes (held.h). */
 #include "sdks/c/visit.h"
 
-#include "client/buckets/bucket_history.h"
-#include "client/buckets/outdated.h"
-#include "client/buckets/space_as.h"
-#include "client/buckets/space_rent.h"
-#include "client/buckets/space_writers.h"
-#include "client/deploy/store.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/storage/client/buckets/outdated.h"
+#include "products/storage/client/buckets/space_as.h"
+#include "products/storage/client/buckets/space_rent.h"
+#include "products/storage/client/buckets/space_writers.h"
+#include "products/compute/client/deploy/store.h"
 #include "roles/storage/chunk.h"
 #include "sinks/transfer/kept_sessions.h"
 
@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* ---- the host of client/folders/ ---- */
+/* ---- the host of products/storage/client/folders/ ---- */
 
 static int on_wait(void *self, struct dsdn_error *error)
 {

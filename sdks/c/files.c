@@ -1,10 +1,10 @@
 /* files.c: the operations on single files. */
 #include "sdks/c/private.h"
 
-#include "client/buckets/outdated.h"
-#include "client/files/get.h"
-#include "client/files/lock.h"
-#include "client/files/names.h"
+#include "products/storage/client/buckets/outdated.h"
+#include "products/storage/client/files/get.h"
+#include "products/storage/client/files/lock.h"
+#include "products/storage/client/files/names.h"
 #include "client/light.h"
 #include "client/local.h"
 #include "log/source.h"

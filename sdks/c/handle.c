@@ -4,10 +4,10 @@
  * no system call fails with EINTR, and a closed socket is an error instead of a SIGPIPE. */
 #include "sdks/c/private.h"
 
-#include "client/folders/address.h"
+#include "products/storage/client/folders/address.h"
 #include "client/key_backup.h"
 #include "client/money/rent.h"
-#include "sinks/buckets/reader.h"
+#include "products/storage/buckets/reader.h"
 #include "sinks/transfer/kept_sessions.h"
 
 #include <errno.h>

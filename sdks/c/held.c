@@ -1,6 +1,6 @@
 #include "sdks/c/held.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "net/clock.h"
 
 #include <assert.h>

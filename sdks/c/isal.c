@@ -1,7 +1,7 @@
 /* isal.c: loads ISA-L, the erasure coder, so that the host cannot replace its symbols.
  *
  * Node exports an unrelated function of OpenSSL that is named gf_mul.  If ISA-L were linked as usual, its calls of its own gf_mul would
- * go there.  So the library defines the functions that sinks/erasure/ and client/images/ use, and forwards them. */
+ * go there.  So the library defines the functions that sinks/erasure/ and products/compute/client/images/ use, and forwards them. */
 #include "sdks/c/private.h"
 
 #include <dlfcn.h>

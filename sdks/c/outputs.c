@@ -1,11 +1,12 @@
-/* outputs.c: the option `output`, which commits a run's files to a bucket (client/deploy/run_output.h).
+/* outputs.c: the option `output`, which commits a run's files to a bucket
+ * (products/compute/client/deploy/run_output.h).
  *
  * `run` checks the bucket before anything is paid, and `wait` commits.  In between the handle keeps the
  * address, until a `wait` has committed the result or has seen the run fail.  Another handle gives the
  * address to `wait` itself. */
 #include "sdks/c/private.h"
 
-#include "client/deploy/run_output.h"
+#include "products/compute/client/deploy/run_output.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* versions.c: the operations on the versions and earlier states of a bucket. */
 #include "sdks/c/visit.h"
 
-#include "client/buckets/bucket_restore.h"
-#include "client/buckets/bucket_versions.h"
+#include "products/storage/client/buckets/bucket_restore.h"
+#include "products/storage/client/buckets/bucket_versions.h"
 
 #include <stdlib.h>
 

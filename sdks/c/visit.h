@@ -2,8 +2,8 @@
 #ifndef DSDN_SDKS_C_VISIT_H
 #define DSDN_SDKS_C_VISIT_H
 
-#include "client/buckets/space.h"
-#include "client/folders/folders.h"
+#include "products/storage/client/buckets/space.h"
+#include "products/storage/client/folders/folders.h"
 #include "sdks/c/private.h"
 
 struct visit {

@@ -1,13 +1,13 @@
 /* workloads.c: `run`, `wait`, `cancel`, `deploy` and `status`. */
 #include "sdks/c/private.h"
 
-#include "client/deploy/deploy.h"
-#include "client/deploy/priority.h"
-#include "client/deploy/program.h"
-#include "client/deploy/run_output.h"
-#include "client/work/endings.h"
-#include "client/work/privacy.h"
-#include "client/work/workloads.h"
+#include "products/compute/client/deploy/deploy.h"
+#include "products/compute/client/deploy/priority.h"
+#include "products/compute/client/deploy/program.h"
+#include "products/compute/client/deploy/run_output.h"
+#include "products/compute/client/work/endings.h"
+#include "products/compute/client/work/privacy.h"
+#include "products/compute/client/work/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 

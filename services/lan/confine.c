@@ -2,7 +2,7 @@
  * programs, or signal or trace another process. */
 #include "services/lan/lan.h"
 
-#include "sinks/exec/filters/filters.h"
+#include "sinks/sandbox/filters.h"
 
 #include <sys/prctl.h>
 #include <sys/resource.h>

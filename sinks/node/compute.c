@@ -64,7 +64,7 @@ static struct dsdn_ev_worker_declared offer(const struct dsdn_node *n)
     const struct dsdn_node_options *o = &n->options;
     struct dsdn_ev_worker_declared e = {.node_id = o->key->public_key};
     if (!o->computes || o->direct) return e;
-    /* Anybody can fill a node.  It keeps its limits then, so that clients still count it in their draws (client/work/draw.c). */
+    /* Anybody can fill a node.  It keeps its limits then, so that clients still count it in their draws (products/compute/client/work/draw.c). */
     e.slots = n->compute.rests ? 0 : (uint8_t)o->computes;
     e.programs = o->programs || n->compute.images;
     e.images = n->compute.images;

@@ -6,7 +6,7 @@
 #include "roles/storage/queries.h"
 #include "sinks/chunks/known_leaves.h"
 #include "sinks/chunks/midstates.h"
-#include "sinks/files/exposure.h"
+#include "sinks/transfer/exposure.h"
 #include "sinks/node/lock_watch.h"
 #include "sinks/node/node.h"
 

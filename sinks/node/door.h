@@ -4,7 +4,7 @@
  *     the log gives this node the chunk          anybody may bring it: only its true bytes are taken
  *     the log will, by its plan                  its owner may: dsdn_offer_owned, or the row names him
  *     it is stored, and this node a candidate    its owner may: a spare copy, which is pinned
- * (sinks/files/exposure.h) none of these                              UNWANTED
+ * (sinks/transfer/exposure.h) none of these                              UNWANTED
  *
  * What comes before the log has given it is a promise, so that an upload does not wait for blocks.  It takes
  * room as its leaves come: at most 8 GiB in all.  One owner has an eighth of this, counted as he announced

@@ -1,7 +1,7 @@
 /* results.h: what a node keeps of workloads, served as if it were chunks (sinks/transfer/server.h): to
  * anybody who knows the name, since anybody can compute it.
  *
- *     DIR/WORKLOAD/answer   sinks/exec/answer.h        named by the workload's key
+ *     DIR/WORKLOAD/answer   products/compute/workload/answer.h        named by the workload's key
  *     DIR/WORKLOAD/after    the store afterwards       named by dsdn_answer_store_key
  *     DIR/WORKLOAD/withheld while it exists, neither is served: the other nodes of a redundant workload could copy them
  *

@@ -1,5 +1,5 @@
 /* signing_request_file.c: writes a request where the user says.  That may be standard output. */
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 #include "sinks/publish/signing_request.h"
 
 #include <string.h>

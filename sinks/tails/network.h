@@ -1,5 +1,5 @@
-/* network.h: what the writer and the reader of a tail need from the network.  services/host/bucket_tails.c is
- * the real one.  No function calls back. */
+/* network.h: what the writer and the reader of a tail need from the network.
+ * products/storage/remote/bucket_tails.c is the real one.  No function calls back. */
 #ifndef DSDN_SINKS_TAILS_NETWORK_H
 #define DSDN_SINKS_TAILS_NETWORK_H
 

@@ -141,7 +141,7 @@ static void insert(struct dsdn_workers *w, struct dsdn_task *task, bool first)
     task->before->after = task->after->before = task;
     task->state = QUEUED;
 #ifdef __wasm__
-    if (task->serial && w->jobs > 1) run(w->workers, task); /* these read the source, which only the owner can (verifier/threads.c) */
+    if (task->serial && w->jobs > 1) run(w->workers, task); /* these read the source, which only the owner can (products/audit/browser/threads.c) */
 #endif
     if (!w->no_more_threads && w->queue.after != w->queue.before) start_threads(w);
     if (w->idle) pthread_cond_signal(&w->added);

@@ -4,7 +4,7 @@
 #ifndef DSDN_TESTS_DSDN_RIG_H
 #define DSDN_TESTS_DSDN_RIG_H
 
-#include "sinks/files/format.h" /* its parameters would shadow `file` */
+#include "products/storage/files/format/format.h" /* its parameters would shadow `file` */
 #include "tests/support/client_rig.h"
 #include "tests/support/command_lines.h"
 

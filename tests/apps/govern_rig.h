@@ -7,7 +7,7 @@
 
 #include "apps/validator/govern/govern.h"
 #include "apps/validator/govern/private.h"
-#include "client/files/manifest.h"
+#include "products/storage/client/files/manifest.h"
 #include "roles/governance/queries.h"
 #include "services/host/host.h"
 #include "views/address.h"

@@ -18,12 +18,12 @@
 /* The command line of dsdn: the settings, history and upkeep of a bucket (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/buckets/bucket_health.h"
-#include "client/buckets/bucket_history.h"
-#include "client/buckets/bucket_lock.h"
-#include "client/buckets/bucket_report.h"
-#include "client/buckets/damage.h"
-#include "client/files/car.h"
+#include "products/storage/client/buckets/bucket_health.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/storage/client/buckets/bucket_lock.h"
+#include "products/storage/client/buckets/bucket_report.h"
+#include "products/storage/client/buckets/damage.h"
+#include "products/storage/client/files/car.h"
 
 /* The bucket "abc" has 5 copies, and CAROL as its second reader.  WRITER 1 is this machine. */
 static struct bucket_settings settings = {.name = "abc", .copies = 5, .reader_cnt = 2, .writer.name = "host"};

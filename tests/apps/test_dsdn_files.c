@@ -17,10 +17,10 @@
 /* The command line of dsdn: files and folders (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/files/names.h"
-#include "client/files/files.h"
-#include "client/buckets/bucket_recover.h"
-#include "client/buckets/space_quote.h"
+#include "products/storage/client/files/names.h"
+#include "products/storage/client/files/files.h"
+#include "products/storage/client/buckets/bucket_recover.h"
+#include "products/storage/client/buckets/space_quote.h"
 #include "client/money/rent.h"
 
 INSTEAD(int, dsdn_put_file, (struct dsdn * a, const struct dsdn_put_options *o, uint8_t object[32], ERROR))

@@ -15,8 +15,8 @@
 #include "services/host/control/check.h"
 #include "services/host/control/reply.h"
 #include "log/ssh_agent.h"
-#include "services/host/s3_directory.h"
-#include "sinks/s3/sigv4.h"
+#include "products/storage/remote/s3_directory.h"
+#include "products/storage/formats/s3/sigv4.h"
 #include "tests/apps/terminal_width.h"
 
 static void (*on_unsigned)(const struct dsdn_error *);

@@ -18,18 +18,18 @@
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/deploy/run.h"
-#include "client/files/manifest.h"
+#include "products/compute/client/deploy/run.h"
+#include "products/storage/client/files/manifest.h"
 #include "client/money/faucet.h"
 #include "client/money/rent.h"
 #include "client/operator/certify.h"
 #include "client/operator/operator.h"
 #include "client/wallet/node_stats.h"
 #include "client/wallet/trade.h"
-#include "client/work/job.h"
-#include "client/work/product.h"
-#include "client/work/workloads.h"
-#include "sinks/exec/wasi/folder.h"
+#include "products/compute/client/work/job.h"
+#include "products/compute/client/work/product.h"
+#include "products/compute/client/work/workloads.h"
+#include "products/compute/wasi/folder.h"
 
 INSTEAD(int, wallet_send,
         (struct dsdn * a, struct wallet_order *order, const struct wallet_dialogue *d, struct preview *done,

@@ -10,15 +10,15 @@
 /* The command line of dsdn: the development network, deployments, modules, new homes and drafts. */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/deploy/deploy.h"
+#include "products/compute/client/deploy/deploy.h"
 #include "client/dev/dev.h"
-#include "client/files/names.h"
+#include "products/storage/client/files/names.h"
 #include "services/host/offer.h"
 #include "tests/support/empty_program.h"
 #include "client/money/rent.h"
-#include "client/playground/playground.h"
-#include "client/work/result.h"
-#include "sinks/exec/wasi/link.h"
+#include "products/compute/client/playground/playground.h"
+#include "products/compute/client/work/result.h"
+#include "products/compute/wasi/link.h"
 #include "sinks/publish/draft.h"
 
 #include <sys/socket.h>

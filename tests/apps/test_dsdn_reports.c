@@ -19,9 +19,9 @@
  * (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/deploy/deploy.h"
+#include "products/compute/client/deploy/deploy.h"
 #include "client/events.h"
-#include "client/files/names.h"
+#include "products/storage/client/files/names.h"
 #include "client/money/rent.h"
 #include "client/operator/certify.h"
 #include "client/operator/committee.h"
@@ -29,8 +29,8 @@
 #include "client/operator/signed_report.h"
 #include "client/wallet/history.h"
 #include "client/wallet/wallet.h"
-#include "client/work/result.h"
-#include "client/work/workloads.h"
+#include "products/compute/client/work/result.h"
+#include "products/compute/client/work/workloads.h"
 #include "views/market/market.h"
 #include "views/statement.h"
 #include "views/client/wallet.h"

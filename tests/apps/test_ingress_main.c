@@ -3,7 +3,7 @@
 #include "tests/support/daemon_fields.h"
 
 #include "apps/cli/daemon.h"
-#include "services/gateway/gateway.h"
+#include "products/network/gateway/gateway.h"
 
 #define OPTIONS struct gateway_options
 

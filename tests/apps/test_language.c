@@ -101,7 +101,7 @@ static uint32_t all_known(const char *path, const char *call)
 static void all_translated(void **state)
 {
     static const char *const patterns[] = {DSDN_SOURCE_DIR "/apps/dsdn/*.c", DSDN_SOURCE_DIR "/client/*.c", DSDN_SOURCE_DIR "/client/[cdmow]*/*.c",
-                                           DSDN_SOURCE_DIR "/client/[bf][ui]*/*.c", DSDN_SOURCE_DIR "/client/deploy/*/*.c",
+                                           DSDN_SOURCE_DIR "/client/[bf][ui]*/*.c", DSDN_SOURCE_DIR "/products/compute/client/deploy/*/*.c",
                                            DSDN_SOURCE_DIR "/views/[cnr]*/report*.c", DSDN_SOURCE_DIR "/views/tiers/report.c"};
     (void)state;
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
@@ -115,7 +115,7 @@ static void all_translated(void **state)
     }
     assert_true(all_known(DSDN_SOURCE_DIR "/views/client/report_placement.c", "] = \"") > 10);
     assert_true(all_known(DSDN_SOURCE_DIR "/roles/authority/decline.c", "] = \"") > 5);
-    assert_true(all_known(DSDN_SOURCE_DIR "/sinks/files/upload_say.c", "in(\"") > 10);
+    assert_true(all_known(DSDN_SOURCE_DIR "/products/storage/files/upload_say.c", "in(\"") > 10);
 }
 
 static void chosen(void **state)

@@ -2,7 +2,7 @@
 /* The command line of dsdn-node (docs/man/dsdn-node.1). */
 #include "tests/support/daemon_fields.h"
 
-#include "services/node/node.h"
+#include "products/network/node/node.h"
 
 #define OPTIONS struct options
 

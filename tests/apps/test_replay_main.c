@@ -7,14 +7,14 @@
 #include "tests/support/command_lines.h"
 
 #include "apps/replay/options.h"
-#include "audit/audit.h"
+#include "products/audit/audit.h"
 #include "log/index.h"
 #include "log/store.h"
 #include "net/loop.h"
 #include "roles/fixture/fixture.h"
 #include "views/dashboard/dashboard.h"
 #include "tests/apps/terminal_width.h"
-#include "audit/tools/compute.h"
+#include "products/compute/audit/compute.h"
 
 #define OPTIONS struct options
 

@@ -2,8 +2,8 @@
 /* The command line of dsdn-s3 (docs/man/dsdn-s3.1). */
 #include "tests/support/daemon_fields.h"
 
-#include "services/s3/daemon.h"
-#include "sinks/files/format.h"
+#include "products/storage/s3/daemon.h"
+#include "products/storage/files/format/format.h"
 
 #define OPTIONS struct s3_daemon_options
 

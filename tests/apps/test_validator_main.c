@@ -6,7 +6,7 @@
 #include "tests/support/daemon_fields.h"
 
 #include "apps/validator/govern/govern.h"
-#include "services/validator/validator.h"
+#include "products/network/validator/validator.h"
 
 #define OPTIONS struct options
 

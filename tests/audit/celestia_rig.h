@@ -9,7 +9,7 @@
 #include "tests/audit/commands/rig.h"
 
 #include "adapters/avail.h"
-#include "audit/derive/celestia.h"
+#include "products/audit/derive/celestia.h"
 #include "net/clock.h"
 #include "tests/support/fail_call.h"
 

@@ -11,9 +11,9 @@
 
 #include "adapters/days/keep/writer.h"
 #include "adapters/devnet/server.h"
-#include "audit/heights/peers/peers.h"
+#include "products/audit/heights/peers/peers.h"
 #include "net/clock.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "tests/support/fail_call.h"
 
 enum { START = 2, TOP = 56, STEP_MS = 7200000, WINDOW = 5, ATTEST_EVERY = 4, DISPLACED = 3, VALIDATORS = 4 };

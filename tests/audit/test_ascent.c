@@ -1,8 +1,8 @@
 /* Heights that were read on the way to a trusted header count only once they have led to it, also across runs. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/heights/ascent.h"
-#include "audit/heights/trust_file.h"
+#include "products/audit/heights/ascent.h"
+#include "products/audit/heights/trust_file.h"
 #include "statemachine/follow.h"
 
 enum { HONEST = 1, FORK = 2 };

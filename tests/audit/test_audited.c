@@ -3,7 +3,7 @@
  */
 #include "tests/support/engine_util.h"
 
-#include "audit/decide/audited.h"
+#include "products/audit/decide/audited.h"
 #include "log/random_event.h"
 #include "roles/dsdn.h"
 

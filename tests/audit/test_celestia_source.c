@@ -6,9 +6,9 @@
 /* Verifying, following, recording and sharding a log on a DA layer. */
 #include "tests/audit/celestia_rig.h"
 
-#include "audit/driver/standing.h"
-#include "audit/heights/proof_source.h"
-#include "audit/shard/shard.h"
+#include "products/audit/driver/standing.h"
+#include "products/audit/heights/proof_source.h"
+#include "products/audit/shard/shard.h"
 #include "log/key_file.h"
 
 #define NODE                   "celestia:http://127.0.0.1:1"

@@ -1,7 +1,7 @@
 /* Cases of misconduct: their IDs, their set, and what an acknowledgement covers. */
 #include "tests/support/engine_util.h"
 
-#include "audit/decide/conduct.h"
+#include "products/audit/decide/conduct.h"
 #include "roles/dsdn.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))

@@ -1,8 +1,8 @@
 /* Each condition of verdict_decide on its own.  A line changes a few facts of a flawless audit, which has
  * read the batches 0 to 9 from Celestia with --genesis.  It names the status, the assurance and a part of the
  * sentence. */
-#include "audit/decide/verdict.h"
-#include "audit/decide/words.h"
+#include "products/audit/decide/verdict.h"
+#include "products/audit/decide/words.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

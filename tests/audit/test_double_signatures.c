@@ -4,7 +4,7 @@
 #include "tests/audit/commands/rig.h"
 
 #include "adapters/days/keep/writer.h"
-#include "audit/heights/signed_headers.h"
+#include "products/audit/heights/signed_headers.h"
 
 /* Batch N is posted at height N + 3, with the origin N + 2.  A day has twelve heights. */
 enum { START = 2, TOP = 40, STEP_MS = 7200000, WINDOW = 3, LAG = 6 };

@@ -2,7 +2,7 @@
  */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/check/events_file.h"
+#include "products/audit/check/events_file.h"
 
 #include <sys/resource.h>
 

@@ -4,7 +4,7 @@
 #include "tests/support/sync_trace.h"
 
 #include "adapters/devnet/store.h"
-#include "audit/copies/log_output.h"
+#include "products/audit/copies/log_output.h"
 #include "net/server/event_history.h"
 #include "sinks/committee/keyring.h"
 #include "sinks/publish/journal.h"

@@ -7,10 +7,10 @@
  * some are planted in what a worker is told. */
 #include "tests/audit/history_rig.h"
 
-#include "audit/heights/proof_source.h"
-#include "audit/check/onlooker.h"
-#include "audit/parallel/schedule.h"
-#include "audit/decide/invariants.h"
+#include "products/audit/heights/proof_source.h"
+#include "products/audit/check/onlooker.h"
+#include "products/audit/parallel/schedule.h"
+#include "products/audit/decide/invariants.h"
 #include "log/linked_segments.h"
 #include "statemachine/follow_digest.h"
 #include "tests/support/scale.h"

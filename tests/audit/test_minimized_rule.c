@@ -1,8 +1,8 @@
 /* A minimized fixture still has the rows that tell one rule from another. */
 #include "tests/support/scratch.h"
 
-#include "audit/audit.h"
-#include "audit/fixture/fixture.h"
+#include "products/audit/audit.h"
+#include "products/audit/fixture/fixture.h"
 #include "roles/dsdn.h"
 #include "roles/events.h"
 #include "roles/fixture/fixture.h"

@@ -12,8 +12,8 @@
 #include "adapters/celestia/verify/chain.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
-#include "audit/tools/doctor.h"
-#include "audit/sample/sample.h"
+#include "products/audit/tools/doctor.h"
+#include "products/audit/sample/sample.h"
 #include "net/clock.h"
 
 #include <sodium.h>

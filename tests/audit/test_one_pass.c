@@ -4,7 +4,7 @@
 #include "tests/audit/commands/rig.h"
 #include "tests/support/sign_randomly.h"
 
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "statemachine/follow.h"
 
 #include <sqlite3.h>

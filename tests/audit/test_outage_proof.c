@@ -4,9 +4,9 @@
 #include "tests/support/sign_randomly.h"
 
 #include "sinks/audit/quorum_set.h"
-#include "audit/derive/celestia.h"
-#include "audit/audit.h"
-#include "audit/heights/proof_source.h"
+#include "products/audit/derive/celestia.h"
+#include "products/audit/audit.h"
+#include "products/audit/heights/proof_source.h"
 #include "log/archive.h"
 
 enum { STORY_MAX = 9, INCOMPLETE = DSDN_E_INCOMPLETE };

@@ -3,7 +3,7 @@
 /* A period selects what an audit prints, not what it checks, and nothing later changes its verdict. */
 #include "tests/audit/history_rig.h"
 
-#include "audit/heights/closing.h"
+#include "products/audit/heights/closing.h"
 
 #include <glob.h>
 

@@ -1,8 +1,8 @@
 /* The plan that each command line gives for a kind of source.  A plan is written as words, of which a table
  * compares those about the evidence, or those about the short cuts. */
-#include "audit/plan/plan.h"
+#include "products/audit/plan/plan.h"
 
-#include "audit/decide/pins.h"
+#include "products/audit/decide/pins.h"
 #include "statemachine/replay.h"
 
 #include <setjmp.h>

@@ -5,7 +5,7 @@
  * Then single wrong columns, for the equations that those bugs do not reach. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/decide/invariants.h"
+#include "products/audit/decide/invariants.h"
 #include "net/clock.h"
 #include "roles/book/queries.h"
 #include "roles/chain/effects.h"

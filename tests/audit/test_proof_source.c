@@ -1,10 +1,10 @@
 /* Stored proofs as a source of heights: damage, mirrors, going back, resuming, and the streams of archives and data directories. */
-#include "audit/derive/celestia.h"
-#include "audit/heights/proof_source.h"
+#include "products/audit/derive/celestia.h"
+#include "products/audit/heights/proof_source.h"
 
 #include "adapters/celestia/verify/keep.h"
 #include "log/archive.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "tests/support/spoil_votes.h"
 
 #include <setjmp.h>

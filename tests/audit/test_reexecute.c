@@ -6,12 +6,12 @@
 #include "tests/support/audit_util.h"
 #include "tests/support/fail_call.h"
 
-#include "audit/check/objects.h"
+#include "products/compute/audit/objects.h"
 #include "log/hash.h"
 #include "log/sign.h"
 #include "roles/work/queries.h"
-#include "sinks/exec/workload.h"
-#include "audit/tools/compute.h"
+#include "products/compute/workload/workload.h"
+#include "products/compute/audit/compute.h"
 
 #include <inttypes.h>
 #include <jansson.h>

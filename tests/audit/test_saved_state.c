@@ -3,7 +3,7 @@
 /* Whatever has happened in a --state directory, an audit with it reports what a fresh audit reports. */
 #include "tests/audit/history_rig.h"
 
-#include "audit/saved/files/thinning.h"
+#include "products/audit/saved/files/thinning.h"
 #include "statemachine/settled.h"
 #include "tests/support/scale.h"
 

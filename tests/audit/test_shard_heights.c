@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "audit/shard/shard.h"
+#include "products/audit/shard/shard.h"
 
 enum { FIRST = 5, PER_TASK = 40, TASKS = 2, END = FIRST + TASKS * PER_TASK, BLOB_BYTES = 60000 };
 

@@ -1,7 +1,7 @@
 /* dsdn-replay reads a log whose old history a follower has deleted, and says where it starts. */
 #include "tests/support/follow_retention.h"
 
-#include "audit/audit.h"
+#include "products/audit/audit.h"
 #include "views/catalogues.h"
 #include "views/modules/saved_state.h"
 

@@ -1,7 +1,7 @@
 /* link: --wrap=fopen --wrap=sched_getaffinity */
 /* An audit keeps to the processors and the memory that it may use of a machine with many. */
-#include "audit/options.h"
-#include "audit/parallel/memory.h"
+#include "products/audit/options.h"
+#include "products/audit/parallel/memory.h"
 #include "log/machine.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"

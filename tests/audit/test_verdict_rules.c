@@ -3,8 +3,8 @@
  * test_ledger_identity.sh has real modules. */
 #include "tests/support/engine_util.h"
 
-#include "audit/decide/invariants.h"
-#include "audit/decide/modules.h"
+#include "products/audit/decide/invariants.h"
+#include "products/audit/decide/modules.h"
 #include "roles/dsdn.h"
 #include "tests/support/fail_call.h"
 #include "views/ledger_rules.h"

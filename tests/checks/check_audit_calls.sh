@@ -1,5 +1,5 @@
 #!/bin/bash
-# Calls between the folders of audit/ run one way: a folder calls none of a later row (audit/README.md).
+# Calls between the folders of audit/ run one way: a folder calls none of a later row (products/audit/README.md).
 # usage: check_audit_calls.sh OBJECT...      the objects of the library dsdn_audit
 set -euo pipefail
 rows='decide

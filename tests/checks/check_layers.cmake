@@ -37,7 +37,7 @@ set(threads "^(net/(workers|channel/channel|rpc/resolve|link/identity|link/quic/
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 # A service includes no other, apart from the host.  These two also embed the sequencer.
-set(sequencer_owners services/coordinator services/ledger)
+set(sequencer_owners products/network/coordinator products/ledger/service)
 set(private_rooms log statemachine)
 set(inner_room "^((log|statemachine)/[a-z0-9_]+)/.*")
 # Features (the lines of roles/modules.def) see each other through queries.h, effects.h and price.h only.
@@ -70,7 +70,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
       string(REGEX REPLACE "${inner_room}" "\\1" target_room "${target_room}")
       if(folder STREQUAL "phantom" AND path MATCHES "^phantom/([a-z]+)/")
         list(FIND phantom_parts ${CMAKE_MATCH_1} target_rank)
-        if(target_rank GREATER rank OR target_rank LESS 0 OR (room STREQUAL "phantom/dag" AND NOT target_room STREQUAL room))
+        if(target_rank GREATER rank OR target_rank LESS 0 OR (room STREQUAL "products/phantom/dag" AND NOT target_room STREQUAL room))
           list(APPEND bad "${source}: includes ${path}, against the arrows")
         endif()
       elseif(target STREQUAL "phantom" AND source MATCHES "${phantom_users}")

@@ -12,7 +12,7 @@ export LC_ALL=C
 
 plan() { # STATUS SCRIPT [REQUIREMENTS]
     rm -rf root plan
-    ends "$1" "$python" -B "$tests_folder/../client/images/python_plan.py" 3.13.5 script "$work/p/$2" "${3:+$work/p/$3}"
+    ends "$1" "$python" -B "$tests_folder/../products/compute/client/images/python_plan.py" 3.13.5 script "$work/p/$2" "${3:+$work/p/$3}"
 }
 has_files() {
     local found

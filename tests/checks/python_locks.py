@@ -17,7 +17,7 @@ import unittest
 import zipfile
 from pathlib import Path
 
-SCRIPTS = Path(__file__).resolve().parents[2] / "client/images"
+SCRIPTS = Path(__file__).resolve().parents[2] / "products/compute/client/images"
 BASE = "3.13.5"
 BACKEND = "import shutil\ndef build_wheel(to, *_):\n    return shutil.copy('{0}', to) and '{0}'\n"
 ROOT = "[[package]]\nname = 'shop'\nsource = {{ virtual = '.' }}\ndependencies = [{}]\n"

@@ -3,7 +3,7 @@
 /* The verdicts of `dsdn certify`, on a real state and a node whose answers the test decides. */
 #include "tests/support/rent_util.h"
 
-#include "client/files/probe.h"
+#include "products/storage/client/files/probe.h"
 #include "client/operator/certify.h"
 #include "roles/work/queries.h"
 #include "sinks/transfer/pin.h"

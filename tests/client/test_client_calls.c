@@ -5,11 +5,11 @@
 /* What every call of the client shares: options, the home, locks, nonces, and the outcomes of transactions (client/dsdn.h). */
 #include "tests/support/client_rig.h"
 
-#include "client/buckets/space.h"
-#include "client/files/files.h"
-#include "client/files/manifest.h"
+#include "products/storage/client/buckets/space.h"
+#include "products/storage/client/files/files.h"
+#include "products/storage/client/files/manifest.h"
 #include "client/operator/operator.h"
-#include "sinks/files/format.h"
+#include "products/storage/files/format/format.h"
 
 static int set_up(void **unused)
 {

@@ -11,8 +11,8 @@
  */
 #include "tests/support/client_rig.h"
 
-#include "client/files/files.h"
-#include "client/files/manifest.h"
+#include "products/storage/client/files/files.h"
+#include "products/storage/client/files/manifest.h"
 #include "client/trail.h"
 
 static int set_up(void **unused)

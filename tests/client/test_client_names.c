@@ -7,10 +7,10 @@
 /* Which version a name selects, deletes or replaces (docs/reference/files.md). */
 #include "tests/support/client_rig.h"
 
-#include "client/files/files.h"
-#include "client/files/get.h"
-#include "client/files/names.h"
-#include "client/files/probe.h"
+#include "products/storage/client/files/files.h"
+#include "products/storage/client/files/get.h"
+#include "products/storage/client/files/names.h"
+#include "products/storage/client/files/probe.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 

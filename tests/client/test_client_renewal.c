@@ -9,12 +9,12 @@
  * base unit a second. */
 #include "tests/support/client_rig.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "client/money/funds.h"
 #include "client/money/renewal.h"
 #include "client/money/rent.h"
-#include "services/host/read_days.h"
-#include "sinks/files/renewal.h"
+#include "products/storage/remote/read_days.h"
+#include "products/storage/files/renewal.h"
 
 enum { DAY_S = 86400, COPIES = 3, DAILY_RENT = DAY_S * COPIES, SPACE = CAROL };
 

@@ -13,10 +13,10 @@
  * Nodes 0 and 1 share a zone, as do 2 and 3.  Nodes 1 and 2 share an operator. */
 #include "tests/support/client_rig.h"
 
-#include "client/files/get.h"
-#include "client/files/probe.h"
-#include "client/files/raw.h"
-#include "sinks/files/download.h"
+#include "products/storage/client/files/get.h"
+#include "products/storage/client/files/probe.h"
+#include "products/storage/client/files/raw.h"
+#include "products/storage/files/download.h"
 #include "sinks/transfer/check.h"
 #include "sinks/transfer/stripe.h"
 #include "sinks/transfer/pin.h"

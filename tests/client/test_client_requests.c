@@ -9,16 +9,16 @@
  * a handler's log.  The responses come from a script. */
 #include "tests/support/client_rig.h"
 
-#include "client/deploy/deploy.h"
-#include "client/files/probe.h"
+#include "products/compute/client/deploy/deploy.h"
+#include "products/storage/client/files/probe.h"
 #include "client/money/faucet.h"
 #include "client/operator/committee.h"
 #include "client/operator/operator.h"
-#include "client/work/workloads.h"
+#include "products/compute/client/work/workloads.h"
 #include "log/chunk_tree.h"
 #include "roles/work/queries.h"
 #include "sinks/committee/optimistic.h"
-#include "sinks/files/make.h"
+#include "products/storage/files/make.h"
 #include "views/network/committee.h"
 
 enum { SCRIPT_MAX = 8, NO_CONNECTION = 0, NO_RESPONSE = 1, FAUCET = DAVE };

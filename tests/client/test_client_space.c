@@ -14,19 +14,19 @@
  --wrap=remote_is_renewing --wrap=bucket_get --wrap=seal_status
  --wrap=bucket_survey_places --wrap=waker_wait --wrap=dsdn_carry_fd --wrap=space_check_features
  --wrap=lock_census_step */
-/* Opening, funding and describing a space (client/buckets/space.h).  The space and its remote are scripted: a copy
+/* Opening, funding and describing a space (products/storage/client/buckets/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
 
 #include "client/money/rent.h"
-#include "client/buckets/bucket_history.h"
-#include "client/buckets/bucket_lock.h"
-#include "client/buckets/bucket_report.h"
-#include "client/buckets/space_quote.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/storage/client/buckets/bucket_lock.h"
+#include "products/storage/client/buckets/bucket_report.h"
+#include "products/storage/client/buckets/space_quote.h"
 #include "net/waker.h"
-#include "sinks/buckets/reader.h"
-#include "sinks/buckets/seal.h"
-#include "sinks/buckets/survey_places.h"
+#include "products/storage/buckets/reader.h"
+#include "products/storage/buckets/seal.h"
+#include "products/storage/buckets/survey_places.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 

@@ -10,13 +10,13 @@
 /* What dsdn_put_file decides around a scripted upload: its journal, payments, versions and progress. */
 #include "tests/support/client_rig.h"
 
-#include "client/files/files.h"
-#include "client/files/get.h"
-#include "client/files/probe.h"
-#include "client/files/spare.h"
-#include "client/files/upload.h"
-#include "client/files/upload_checks.h"
-#include "sinks/files/resume.h"
+#include "products/storage/client/files/files.h"
+#include "products/storage/client/files/get.h"
+#include "products/storage/client/files/probe.h"
+#include "products/storage/client/files/spare.h"
+#include "products/storage/client/files/upload.h"
+#include "products/storage/client/files/upload_checks.h"
+#include "products/storage/files/resume.h"
 #include "client/money/rent.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))

@@ -3,7 +3,7 @@
 
 #include "client/describe.h"
 #include "client/explain.h"
-#include "client/folders/folders.h"
+#include "products/storage/client/folders/folders.h"
 #include "client/trail.h"
 #include "statemachine/prepare.h"
 

@@ -3,15 +3,15 @@
 #include "tests/support/sync_trace.h"
 
 #include "client/agent.h"
-#include "client/files/files.h"
+#include "products/storage/client/files/files.h"
 #include "client/log_copy.h"
 #include "client/wallet/outbox.h"
 #include "log/private_dir.h"
-#include "services/host/bucket_writer.h"
+#include "products/storage/remote/bucket_writer.h"
 #include "services/host/height_cache.h"
 #include "services/host/keep_log.h"
 #include "services/host/p2p/config.h"
-#include "services/host/s3_directory.h"
+#include "products/storage/remote/s3_directory.h"
 #include "tests/support/chain_util.h"
 
 static const uint8_t genesis[32] = {1};

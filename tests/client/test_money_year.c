@@ -11,11 +11,11 @@
  * invoice with the tokens that are gone.  DSDN_SHOW=1 prints the forecasts. */
 #include "tests/support/holders_rig.h"
 
-#include "client/backup/costs.h"
-#include "client/backup/enrol.h"
-#include "client/backup/snapshots.h"
-#include "client/buckets/bucket_history.h"
-#include "client/buckets/bucket_lock.h"
+#include "products/storage/client/backup/costs.h"
+#include "products/storage/client/backup/enrol.h"
+#include "products/storage/client/backup/snapshots.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/storage/client/buckets/bucket_lock.h"
 #include "client/money/funds.h"
 #include "client/money/rent.h"
 #include "client/wallet/history.h"

@@ -3,10 +3,10 @@
 #include "tests/support/builder_rig.h"
 #include "tests/support/skip.h"
 
-#include "client/deploy/outgoing.h"
-#include "client/deploy/project.h"
-#include "client/deploy/service/version.h"
-#include "client/images/javascript.h"
+#include "products/compute/client/deploy/outgoing.h"
+#include "products/compute/client/deploy/project.h"
+#include "products/compute/client/deploy/service/version.h"
+#include "products/compute/client/images/javascript.h"
 
 #include <sodium.h>
 

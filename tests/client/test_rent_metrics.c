@@ -1,6 +1,6 @@
 /* link: --wrap=client_rent_outlook --wrap=client_rent_loss_pending --wrap=client_spaces_each */
 /* The file of `dsdn rent --metrics`.  An owner is known by the first byte of its key. */
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "client/money/rent.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"

@@ -18,7 +18,7 @@ start_storage_journey() {
 }
 
 # start_image_journey DIRECTORY [VARIABLE=VALUE...]: start_image_network of images.sh, with an empty cache and without downloads.  The base `node` gets
-# journey_runtime.c in place of the Debian packages that client/images/base.sh would fetch.  All later steps are the real ones.
+# journey_runtime.c in place of the Debian packages that products/compute/client/images/base.sh would fetch.  All later steps are the real ones.
 start_image_journey() {
     needs cc
     [ "$(uname -m)" = x86_64 ] || skip "needs x86-64"

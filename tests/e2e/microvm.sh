@@ -20,7 +20,7 @@ prepare_machine() { # DIRECTORY
     if [ ! -d "$kernel" ]; then
         needs apt-get
         mkdir -p lists/partial
-        succeeds bash "$tests_folder/../client/images/base.sh" kernel "$work/lists"
+        succeeds bash "$tests_folder/../products/compute/client/images/base.sh" kernel "$work/lists"
     fi
     [ -n "${DSDN_TEST_OTHER_ROOT:-}" ] || skip_part "a second version of QEMU" "needs DSDN_TEST_OTHER_ROOT"
     mkdir tree

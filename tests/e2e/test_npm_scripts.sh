@@ -5,7 +5,7 @@ set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 needs node npm
-runner=$(realpath "$(dirname "$0")/../../client/images/npm.sh")
+runner=$(realpath "$(dirname "$0")/../../products/compute/client/images/npm.sh")
 work=$(in_memory)
 trap 'rm -rf "$work"' EXIT
 export npm_config_loglevel=silent npm_config_offline=true npm_config_update_notifier=false npm_config_cache=$work/cache

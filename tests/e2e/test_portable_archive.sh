@@ -66,7 +66,7 @@ says "the portable archive has no servers, so install the package or build them"
 # The base `wasi` takes its interpreter's libraries from the archive.
 if [ "$(uname -m)" = x86_64 ]; then
     mkdir base
-    succeeds env -C base bash "$source_dir/client/images/base.sh" wasi lists "$work/home/$folder/libexec/dsdn/dsdn-wasi"
+    succeeds env -C base bash "$source_dir/products/compute/client/images/base.sh" wasi lists "$work/home/$folder/libexec/dsdn/dsdn-wasi"
     unshare --map-root-user --root=base/root /usr/bin/dsdn-wasi &>out
     says "usage"
 fi

@@ -21,12 +21,12 @@ probe() { ends "$1" dsdn run probe.wasm --local "${@:2}"; } # STATUS ARGUMENT...
 # ---- the checked-in adapter
 if [[ $(clang --version) = "Debian clang version 14.0.6"* ]]; then
     succeeds "$root/scripts/wasi-adapter" adapter.wasm
-    cmp -s adapter.wasm "$root/sinks/exec/wasi/adapter.wasm" || fail "adapter.wasm is not what its source gives; run scripts/wasi-adapter"
+    cmp -s adapter.wasm "$root/products/compute/wasi/adapter.wasm" || fail "adapter.wasm is not what its source gives; run scripts/wasi-adapter"
 else
     echo "[  SKIPPED ] adapter_matches_its_source (needs Debian's clang 14.0.6)"
 fi
-version=$(sed -n 's/^#define DSDN_WASI_ADAPTER_VERSION \([0-9]*\)u$/\1/p' "$root/sinks/exec/wasi/adapter.h")
-hash=$(sha256sum <"$root/sinks/exec/wasi/adapter.wasm")
+version=$(sed -n 's/^#define DSDN_WASI_ADAPTER_VERSION \([0-9]*\)u$/\1/p' "$root/products/compute/wasi/adapter.h")
+hash=$(sha256sum <"$root/products/compute/wasi/adapter.wasm")
 says "| $version | \`${hash%% *}\` |" "$root/docs/formats/wasi.md"
 
 # Linking is a separate step, because with -O clang would run wasm-opt, which removes the names of functions.

@@ -2,8 +2,8 @@
  * Avro unchanged. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/arweave/manifest.h"
-#include "sinks/arweave/signature.h"
+#include "products/storage/formats/arweave/manifest.h"
+#include "products/storage/formats/arweave/signature.h"
 
 static void check_header(const struct arweave_header *header)
 {

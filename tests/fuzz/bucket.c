@@ -3,13 +3,13 @@
  * Hashes are made to match.  What decodes must encode to the same bytes, and a cursor and a lookup must agree. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/buckets/commit.h"
-#include "sinks/buckets/lifecycle.h"
-#include "sinks/buckets/map_private.h"
-#include "sinks/buckets/recover_private.h"
-#include "sinks/buckets/packs_private.h"
-#include "sinks/buckets/transaction.h"
-#include "sinks/files/format.h"
+#include "products/storage/buckets/commit.h"
+#include "products/storage/buckets/lifecycle.h"
+#include "products/storage/buckets/map_private.h"
+#include "products/storage/buckets/recover_private.h"
+#include "products/storage/buckets/packs_private.h"
+#include "products/storage/buckets/transaction.h"
+#include "products/storage/files/format/format.h"
 #include "tests/support/format_1.h"
 #include "tests/support/run_store.h"
 

@@ -1,7 +1,7 @@
 /* CAR files: what is accepted can be written again byte for byte, however the input is cut into pieces. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/car/car.h"
+#include "products/storage/formats/car/car.h"
 
 struct source {
     struct input in;

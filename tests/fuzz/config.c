@@ -4,7 +4,7 @@
 
 #include "log/system/env_file.h"
 #include "net/envelope.h"
-#include "services/coordinator/description.h"
+#include "products/network/coordinator/description.h"
 #include "services/host/p2p/config.h"
 
 /* A value is part of one line, and a refusal does not quote the file, which may hold secrets. */

@@ -8,7 +8,7 @@
 
 #include "log/json_value.h"
 #include "net/clock.h"
-#include "services/coordinator/api.h"
+#include "products/network/coordinator/api.h"
 #include "tests/support/follow_util.h"
 
 static struct net net;

@@ -2,7 +2,7 @@
  * same again, and no key counts twice. */
 #include "tests/fuzz/fuzz.h"
 
-#include "audit/check/cosignature.h"
+#include "products/audit/check/cosignature.h"
 
 static void check(struct cosigners *c)
 {

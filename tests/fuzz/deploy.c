@@ -1,12 +1,12 @@
 /* Intents, deployment records, .env files, pages and the output of handlers: an error, or a value that is safe to use. */
 #include "tests/fuzz/fuzz.h"
 
-#include "client/deploy/html.h"
-#include "client/deploy/record.h"
-#include "client/deploy/service/service.h"
-#include "client/images/oci_format.h"
-#include "sinks/handler/cgi.h"
-#include "sinks/handler/logbook.h"
+#include "products/compute/client/deploy/html.h"
+#include "products/compute/client/deploy/record.h"
+#include "products/compute/client/deploy/service/service.h"
+#include "products/compute/client/images/oci_format.h"
+#include "products/compute/handler/cgi.h"
+#include "products/compute/handler/logbook.h"
 
 static void check_intent(const uint8_t *data, size_t size)
 {

@@ -2,9 +2,9 @@
  * written is read back. */
 #include "tests/fuzz/fuzz.h"
 
-#include "client/buckets/bucket_history.h"
-#include "client/folders/private.h"
-#include "services/host/bucket_writer.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/storage/client/folders/private.h"
+#include "products/storage/remote/bucket_writer.h"
 
 #include <strings.h>
 #include <time.h>

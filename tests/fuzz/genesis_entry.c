@@ -1,7 +1,7 @@
 /* The genesis ceremony: the input is tried as an entry, as a draft, and as the value of each option that allocates tokens. */
 #include "tests/fuzz/fuzz.h"
 
-#include "services/coordinator/entries.h"
+#include "products/network/coordinator/entries.h"
 
 static void check_entry(const uint8_t *data, size_t size)
 {

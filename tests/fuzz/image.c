@@ -3,10 +3,10 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "log/hash.h"
-#include "sinks/exec/qemu/file.h"
-#include "sinks/exec/vm.h"
-#include "sinks/exec/vm/image.h"
-#include "sinks/images/catalog.h"
+#include "products/compute/runtimes/qemu/file.h"
+#include "products/compute/runtimes/vm.h"
+#include "products/compute/runtimes/vm/image.h"
+#include "products/compute/images/catalog.h"
 
 enum { BLOCK = 512 };
 

@@ -3,7 +3,7 @@
  * taken for a manifest is safe to use, and is written as the same bytes. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/files/format.h"
+#include "products/storage/files/format/format.h"
 
 static const uint8_t key[32] = {1}, object[32] = {2};
 static struct dsdn_sign_key reader;

@@ -1,7 +1,7 @@
 /* Matrix files: what is accepted can be written as a product and reads the same again, and an error is one safe line. */
 #include "tests/fuzz/fuzz.h"
 
-#include "client/work/matrix_file.h"
+#include "products/compute/client/work/matrix_file.h"
 #include "log/typed.h"
 
 static void check_round_trip(const struct matrix *m, const char *path)

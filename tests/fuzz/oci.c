@@ -2,8 +2,8 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "log/json_value.h"
-#include "sinks/oci/manifest.h"
-#include "sinks/oci/request.h"
+#include "products/storage/formats/oci/manifest.h"
+#include "products/storage/formats/oci/request.h"
 
 static void try_manifest(struct dsdn_view bytes, const char *type)
 {

@@ -5,7 +5,7 @@
  * supply adds up; and one nonce gets at most one partial signature. */
 #include "tests/fuzz/fuzz.h"
 
-#include "phantom/duties/duties.h"
+#include "products/phantom/duties/duties.h"
 #include "tests/phantom/linked.h"
 
 enum { SEATS = 4, OFFENDER = 4, EVENTS = 10, MESSAGES = 3, AT_SENDER = 18, PARTIAL = 2 };

@@ -2,7 +2,7 @@
  * a predicate; or 0xFF and a profile.  Events are also applied to a hub and a shard, which keep their state between inputs. */
 #include "tests/fuzz/fuzz.h"
 
-#include "phantom/rules/ledger/predicate.h"
+#include "products/phantom/rules/ledger/predicate.h"
 #include "tests/phantom/linked.h"
 
 static void fuzz_predicate(const uint8_t *bytes, size_t len)

@@ -1,8 +1,8 @@
 /* The packets between Phantom nodes: packing their messages again gives the same bytes.  The input is also read as a node's address
  * and as the list of --set. */
-#include "phantom/node/home.h"
-#include "phantom/node/packets.h"
-#include "phantom/node/peers.h"
+#include "products/phantom/node/home.h"
+#include "products/phantom/node/packets.h"
+#include "products/phantom/node/peers.h"
 
 #include <stdlib.h>
 

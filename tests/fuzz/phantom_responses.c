@@ -8,9 +8,9 @@
 
 #include "log/typed.h"
 #include "net/clock.h"
-#include "phantom/apps/wallet/wallet.h"
-#include "phantom/node/bond.h"
-#include "phantom/node/miner.h"
+#include "products/phantom/apps/wallet/wallet.h"
+#include "products/phantom/node/bond.h"
+#include "products/phantom/node/miner.h"
 
 static struct input responses;
 static struct dsdn_http_answer answer;

@@ -7,8 +7,8 @@
 #include "tests/fuzz/directory.h"
 
 #include "log/json_value.h"
-#include "phantom/node/routes.h"
-#include "phantom/node/vertices.h"
+#include "products/phantom/node/routes.h"
+#include "products/phantom/node/vertices.h"
 #include "tests/phantom/chain.h"
 
 #include <lmdb.h>

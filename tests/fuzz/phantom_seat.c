@@ -3,7 +3,7 @@
  *
  * Properties: a header that decodes encodes to the same bytes; every event has a path to its root; the seat stops only for what
  * needs a third of the committee; and it resumes from its store, or reports the damage. */
-#include "phantom/seat/seat.h"
+#include "products/phantom/seat/seat.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/phantom/chain.h"
 #include "tests/phantom/sim/disk.h"

@@ -2,10 +2,10 @@
  * of a client. */
 #include "tests/fuzz/fuzz.h"
 
-#include "phantom/crypto/schnorr.h"
-#include "phantom/signer/client.h"
-#include "phantom/signer/seat_service.h"
-#include "phantom/signer/wallet_service.h"
+#include "products/phantom/crypto/schnorr.h"
+#include "products/phantom/signer/client.h"
+#include "products/phantom/signer/seat_service.h"
+#include "products/phantom/signer/wallet_service.h"
 
 #include <sys/socket.h>
 #include <unistd.h>

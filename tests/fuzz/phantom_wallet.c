@@ -4,8 +4,8 @@
 #include "tests/fuzz/directory.h"
 
 #include "log/typed.h"
-#include "phantom/wallet/nonces.h"
-#include "phantom/wallet/payjoin.h"
+#include "products/phantom/wallet/nonces.h"
+#include "products/phantom/wallet/payjoin.h"
 
 #include <glob.h>
 

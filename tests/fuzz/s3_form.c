@@ -2,8 +2,8 @@
  * form's policy. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/s3/form.h"
-#include "sinks/s3/sigv4.h"
+#include "products/storage/formats/s3/form.h"
+#include "products/storage/formats/s3/sigv4.h"
 
 #include <sodium.h>
 

@@ -1,7 +1,7 @@
 /* Access keys: the input is tried as their file and as a session token.  The scope of a key survives the way through a token. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/s3/access.h"
+#include "products/storage/formats/s3/access.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

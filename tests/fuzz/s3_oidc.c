@@ -2,8 +2,8 @@
  * role that matches gives a scope whose strings end within their fields. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/s3/jwt.h"
-#include "sinks/s3/roles.h"
+#include "products/storage/formats/s3/jwt.h"
+#include "products/storage/formats/s3/roles.h"
 
 static struct dsdn_view take_line(struct input *in)
 {

@@ -1,7 +1,7 @@
 /* Bucket policies: what a policy allows must agree with what it says about itself. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/s3/policy.h"
+#include "products/storage/formats/s3/policy.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -1,7 +1,7 @@
 /* An S3 request: head, signature, body and the values of headers.  The result does not depend on how the body is cut into pieces. */
 #include "tests/fuzz/fuzz.h"
 
-#include "services/s3/call.h"
+#include "products/storage/s3/call.h"
 #include "tests/support/s3_text.h"
 
 static void try_etags(const char *list)

@@ -1,7 +1,7 @@
 /* The XML of S3: the input is read as a document, and written as a key, which must read back unchanged. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/s3/xml.h"
+#include "products/storage/formats/s3/xml.h"
 
 static void walk(const struct s3_xml *element, unsigned depth)
 {

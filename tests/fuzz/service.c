@@ -2,8 +2,8 @@
  * description, and as the body of one. Descriptions are signed here, and the body is encrypted here. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/service/description.h"
-#include "sinks/service/request.h"
+#include "products/compute/service/description.h"
+#include "products/compute/service/request.h"
 
 #include <sodium.h>
 

@@ -1,6 +1,6 @@
 /* The files of `dsdn-replay shard`: as they come, with a correct checksum added, and as records of heights, which must
  * encode to the same bytes again. */
-#include "audit/shard/shard.h"
+#include "products/audit/shard/shard.h"
 #include "log/hash.h"
 
 #define input fuzz_input /* both headers have a struct of this name */

@@ -1,8 +1,8 @@
 /* Host names, labels and redirects of sites: each key has one label, and no path leads to another host or breaks a header. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/gateway/label.h"
-#include "sinks/gateway/site_private.h"
+#include "products/storage/gateway/label.h"
+#include "products/storage/gateway/site_private.h"
 
 #include <strings.h>
 

@@ -1,7 +1,7 @@
 /* The browser verifier's decoder of Zstandard frames.  Whatever it accepts, libzstd decodes to the same bytes. */
 #include "tests/fuzz/fuzz.h"
 
-#include "verifier/portable/unzstd.h"
+#include "products/audit/browser/portable/unzstd.h"
 
 #include <zstd.h>
 

@@ -1,8 +1,8 @@
 /* Images of /data: every path of an accepted image stays inside its folder, and packing its files gives the same bytes. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/exec/image/job.h"
-#include "sinks/exec/wasi/image.h"
+#include "products/compute/runtimes/image/job.h"
+#include "products/compute/wasi/image.h"
 
 static int collect(void *files, const struct dsdn_wasi_file *file, struct dsdn_error *error)
 {

@@ -2,8 +2,8 @@
  * limit, and a second attempt gives the same bytes. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/exec/wasi/link.h"
-#include "sinks/exec/wasm.h"
+#include "products/compute/wasi/link.h"
+#include "sinks/wasm/wasm.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -2,7 +2,7 @@
  * between and cell by cell, and comes to the same state. */
 #include "tests/fuzz/fuzz.h"
 
-#include "sinks/exec/wasm.h"
+#include "sinks/wasm/wasm.h"
 
 enum { STEPS = 20000 };
 

@@ -6,7 +6,7 @@
 #include "tests/fuzz/patch.h"
 
 #include "adapters/fallback/certify.h"
-#include "services/validator/relay.h"
+#include "products/network/validator/relay.h"
 #include "tests/support/witness_util.h"
 
 enum request { SIGN_FIRST, SIGN_RIVAL, SIGN_SECOND, SIGN_TAKEOVER, KEEP_FIRST, KEEP_SECOND, READ, APPROVE_OUTAGE, APPROVE_SET, RELAY, REQUESTS };

@@ -2,7 +2,7 @@
  * Prints a line for each file and each value of `pick` below CASES, which link.mjs compares with V8's run of the
  * program itself: how it ended, and the hashes of its output and of its memory.  Fails if the reserve has changed. */
 #include "log/hash.h"
-#include "sinks/exec/wasi/link.h"
+#include "products/compute/wasi/link.h"
 #include "tests/support/wasm_run.h"
 
 enum { STEPS_MAX = 20000000, PROBE_BYTES = 16 };

@@ -6,7 +6,7 @@
 #ifndef DSDN_TESTS_OFFICIAL_MACHINE_H
 #define DSDN_TESTS_OFFICIAL_MACHINE_H
 
-#include "sinks/exec/wasm/translate.h"
+#include "sinks/wasm/translate.h"
 
 /* What a module gives to others. */
 struct external {

@@ -30,12 +30,12 @@ target_link_options(test_phantom_download PRIVATE
                     LINKER:--wrap=clock_ticks,--wrap=dsdn_machine_memory_bytes
                     LINKER:--wrap=checkpoint_start,--wrap=dsdn_io_sync,--wrap=phantom_replica_scan)
 target_sources(test_phantom_client PRIVATE
-               ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/events.c
-               ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/sync.c ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/wallet.c)
+               ${PROJECT_SOURCE_DIR}/products/phantom/apps/wallet/events.c
+               ${PROJECT_SOURCE_DIR}/products/phantom/apps/wallet/sync.c ${PROJECT_SOURCE_DIR}/products/phantom/apps/wallet/wallet.c)
 target_link_options(test_phantom_client PRIVATE
                     LINKER:--wrap=dsdn_http_start,--wrap=dsdn_http_done,--wrap=dsdn_http_end_call
                     LINKER:--wrap=clock_sleep,--wrap=clock_ticks)
-file(GLOB wallet_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/*.c)
+file(GLOB wallet_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/products/phantom/apps/wallet/*.c)
 add_library(phantom_mocked_wallet OBJECT ${wallet_sources})
 target_link_libraries(phantom_mocked_wallet PUBLIC phantom_keyring phantom_libraries)
 target_compile_options(phantom_mocked_wallet PRIVATE -O0)
@@ -47,11 +47,11 @@ target_link_libraries(test_phantom_payjoin_commands PRIVATE phantom_mocked_walle
 target_link_options(test_phantom_pow_keys PRIVATE
                     LINKER:--wrap=randomx_get_flags,--wrap=randomx_alloc_cache,--wrap=randomx_init_cache,--wrap=randomx_release_cache
                     LINKER:--wrap=randomx_create_vm,--wrap=randomx_destroy_vm,--wrap=randomx_calculate_hash)
-target_sources(test_phantom_signer PRIVATE ${PROJECT_SOURCE_DIR}/phantom/apps/signer/main.c ${PROJECT_SOURCE_DIR}/phantom/apps/signer/serve.c)
+target_sources(test_phantom_signer PRIVATE ${PROJECT_SOURCE_DIR}/products/phantom/apps/signer/main.c ${PROJECT_SOURCE_DIR}/products/phantom/apps/signer/serve.c)
 target_link_libraries(test_phantom_signer PRIVATE phantom_keyring)
 target_link_options(test_phantom_signer PRIVATE LINKER:--wrap=main,--wrap=isatty)
 foreach(program node miner)
-  target_sources(test_phantom_${program}_main PRIVATE ${PROJECT_SOURCE_DIR}/phantom/apps/${program}/main.c)
+  target_sources(test_phantom_${program}_main PRIVATE ${PROJECT_SOURCE_DIR}/products/phantom/apps/${program}/main.c)
   target_link_libraries(test_phantom_${program}_main PRIVATE dsdn_cli)
   target_link_options(test_phantom_${program}_main PRIVATE
                       LINKER:--wrap=main,--wrap=cli_main,--wrap=cli_run,--wrap=dsdn_sign_self_test)

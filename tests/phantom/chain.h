@@ -11,11 +11,11 @@
 #ifndef TESTS_PHANTOM_CHAIN_H
 #define TESTS_PHANTOM_CHAIN_H
 
-#include "phantom/crypto/schnorr.h"
-#include "phantom/rules/ledger/mint.h"
-#include "phantom/rules/ledger/spend.h"
-#include "phantom/rules/ledger/supply.h"
-#include "phantom/rules/shards/shard.h"
+#include "products/phantom/crypto/schnorr.h"
+#include "products/phantom/rules/ledger/mint.h"
+#include "products/phantom/rules/ledger/spend.h"
+#include "products/phantom/rules/ledger/supply.h"
+#include "products/phantom/rules/shards/shard.h"
 #include "statemachine/engine.h"
 
 #include <stdio.h>

@@ -4,9 +4,9 @@
 
 #include "tests/phantom/seats.h"
 
-#include "phantom/duties/links.h"
-#include "phantom/rules/shards/link.h"
-#include "phantom/rules/shards/route.h"
+#include "products/phantom/duties/links.h"
+#include "products/phantom/rules/shards/link.h"
+#include "products/phantom/rules/shards/route.h"
 
 #define LINKED_NODES_MAX 130u
 #define LINKED_RICH      1u /* the account that has the rest of the first mint */

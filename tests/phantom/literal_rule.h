@@ -1,5 +1,5 @@
 /* literal_rule.h: the commit rule as docs/formats/phantom-dag.md states it, on explicit sets of steps, with seven deliberate
- * mistakes that a test can switch on.  It shares no code with phantom/dag. */
+ * mistakes that a test can switch on.  It shares no code with products/phantom/dag. */
 #ifndef TESTS_PHANTOM_LITERAL_RULE_H
 #define TESTS_PHANTOM_LITERAL_RULE_H
 

@@ -4,7 +4,7 @@
 #define TESTS_PHANTOM_MOCK_NODE_H
 
 #include "net/clock.h"
-#include "phantom/apps/wallet/wallet.h"
+#include "products/phantom/apps/wallet/wallet.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

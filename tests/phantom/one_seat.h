@@ -4,7 +4,7 @@
 
 #include "tests/phantom/sim/hub.h"
 
-#include "phantom/seat/internal.h"
+#include "products/phantom/seat/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,8 @@
  * target phantom-fixtures, and review the difference. */
 #include "tests/phantom/story.h"
 
-#include "phantom/rules/seats/build.h"
-#include "phantom/rules/seats/queries.h"
+#include "products/phantom/rules/seats/build.h"
+#include "products/phantom/rules/seats/queries.h"
 
 enum { SEATS = 4, EPOCH_ANCHORS = 3, MINER = 1, PAYEE = 2, SEAT_ACCOUNTS = 100 };
 #define BOND (10 * PHANTOM_COIN)

@@ -4,10 +4,10 @@
 
 #include "tests/phantom/chain.h"
 
-#include "phantom/crypto/musig.h"
-#include "phantom/rules/seats/build.h"
-#include "phantom/rules/seats/queries.h"
-#include "phantom/rules/shards/signatures.h"
+#include "products/phantom/crypto/musig.h"
+#include "products/phantom/rules/seats/build.h"
+#include "products/phantom/rules/seats/queries.h"
+#include "products/phantom/rules/shards/signatures.h"
 
 enum { SEATS_OPERATOR = 10000, SEATS_ATTEST = 20000, SEATS_BOND = 30000, SEATS_PAYOUT = 40000 };
 

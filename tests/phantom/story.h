@@ -22,7 +22,7 @@ static inline void put_profile(struct dsdn_text *t, const struct phantom_row_pro
     dsdn_hex_encode(genesis.event.profile.bytes, at, hex);
     dsdn_text_format(t,
                      "# \"" PHANTOM_PROFILE_MAGIC
-                     "\", the constants of phantom/rules/profile.def, and hashes.\nprofile %s",
+                     "\", the constants of products/phantom/rules/profile.def, and hashes.\nprofile %s",
                      hex);
     for (const struct phantom_constant *c = phantom_constants; c->name; c++, at += 8)
         dsdn_text_format(t, "%s u64:%llu", (c - phantom_constants) % 10 ? "" : "\nprofile",

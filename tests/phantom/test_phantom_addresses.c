@@ -1,8 +1,8 @@
 /* All vectors of BIP-350, BIP-32 and BIP-352, and Phantom's addresses. */
-#include "phantom/wallet/address.h"
-#include "phantom/wallet/bech32m.h"
-#include "phantom/wallet/bip32.h"
-#include "phantom/wallet/silent.h"
+#include "products/phantom/wallet/address.h"
+#include "products/phantom/wallet/bech32m.h"
+#include "products/phantom/wallet/bip32.h"
+#include "products/phantom/wallet/silent.h"
 #include "tests/phantom/wallet_vectors.h"
 
 #include <stdlib.h>

@@ -4,10 +4,10 @@
  * HTTP with a script, and the clock with one that only sleeping advances. */
 #include "net/clock.h"
 #include "net/workers.h"
-#include "phantom/rules/ledger/mint.h"
-#include "phantom/apps/wallet/wallet.h"
-#include "phantom/node/bond.h"
-#include "phantom/node/miner.h"
+#include "products/phantom/rules/ledger/mint.h"
+#include "products/phantom/apps/wallet/wallet.h"
+#include "products/phantom/node/bond.h"
+#include "products/phantom/node/miner.h"
 #include "tests/support/fail_call.h"
 
 #include <setjmp.h>

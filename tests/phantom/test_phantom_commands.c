@@ -1,12 +1,12 @@
 /* link: --wrap=flock */
 /* The commands of dsdn-wallet and the miner, against a mock node: which coins move, where they go, and that
  * nothing is paid twice. */
-#include "phantom/crypto/blake3.h"
+#include "products/phantom/crypto/blake3.h"
 #include "tests/phantom/mock_wallet.h"
 
-#include "phantom/node/home.h"
-#include "phantom/node/init.h"
-#include "phantom/node/miner.h"
+#include "products/phantom/node/home.h"
+#include "products/phantom/node/init.h"
+#include "products/phantom/node/miner.h"
 #include "tests/support/fail_call.h"
 
 #include <errno.h>

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "phantom/dag/dag.h"
+#include "products/phantom/dag/dag.h"
 #include "tests/phantom/literal_rule.h"
 
 static int orders = 20;

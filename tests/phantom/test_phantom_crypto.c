@@ -1,7 +1,7 @@
 /* BLAKE3, BIP-340 and RandomX against their published vectors. */
-#include "phantom/crypto/blake3.h"
-#include "phantom/crypto/pow.h"
-#include "phantom/crypto/schnorr.h"
+#include "products/phantom/crypto/blake3.h"
+#include "products/phantom/crypto/pow.h"
+#include "products/phantom/crypto/schnorr.h"
 #include "tests/phantom/wallet_vectors.h"
 #include "tests/support/skip.h"
 

@@ -12,7 +12,7 @@
 
 #include "net/clock.h"
 #include "net/service.h"
-#include "phantom/node/routes.h"
+#include "products/phantom/node/routes.h"
 #include "tests/phantom/linked.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"

@@ -5,8 +5,8 @@
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
-#include "phantom/node/bond.h"
-#include "phantom/node/devnet.h"
+#include "products/phantom/node/bond.h"
+#include "products/phantom/node/devnet.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
 

@@ -1,9 +1,9 @@
 /* When a node dials, and the limits of a link.  The linker replaces the peer layer, DNS and the clocks. */
 #include "net/clock.h"
 #include "net/link/dns.h"
-#include "phantom/node/histogram.h"
-#include "phantom/node/packets.h"
-#include "phantom/node/peers.h"
+#include "products/phantom/node/histogram.h"
+#include "products/phantom/node/packets.h"
+#include "products/phantom/node/peers.h"
 #include "services/host/p2p/p2p.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"

@@ -4,8 +4,8 @@
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
-#include "phantom/node/node.h"
-#include "phantom/node/offer.h"
+#include "products/phantom/node/node.h"
+#include "products/phantom/node/offer.h"
 #include "tests/phantom/linked.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"

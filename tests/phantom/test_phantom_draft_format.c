@@ -1,8 +1,8 @@
 /* The exact forms of a draft and of a stored nonce (docs/formats/phantom-wallet.md). */
 #include "tests/phantom/wallet_world.h"
 
-#include "phantom/wallet/fields.h"
-#include "phantom/wallet/nonces.h"
+#include "products/phantom/wallet/fields.h"
+#include "products/phantom/wallet/nonces.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -1,7 +1,7 @@
 /* Drafts on the real ledger: policies, the rounds of MuSig2 and their nonces, roles, and damaged files. */
 #include "tests/phantom/wallet_world.h"
 
-#include "phantom/wallet/bech32m.h"
+#include "products/phantom/wallet/bech32m.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* The duties of twelve seats in a hub and two shards: heartbeats, claims, evidence and attestation sessions. */
 #include "tests/phantom/linked.h"
 
-#include "phantom/duties/duties.h"
+#include "products/phantom/duties/duties.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,10 +3,10 @@
 #include "tests/phantom/sim/hub.h"
 #include "tests/phantom/wallet_world.h"
 
-#include "phantom/signer/client.h"
-#include "phantom/signer/seat_service.h"
-#include "phantom/signer/spending.h"
-#include "phantom/signer/wallet_service.h"
+#include "products/phantom/signer/client.h"
+#include "products/phantom/signer/seat_service.h"
+#include "products/phantom/signer/spending.h"
+#include "products/phantom/signer/wallet_service.h"
 
 #include <errno.h>
 #include <sys/socket.h>

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "phantom/dag/graph.h"
+#include "products/phantom/dag/graph.h"
 
 enum { COIN_ROUND = 5 };
 

@@ -2,8 +2,8 @@
 #include "tests/support/command_lines.h"
 
 #include "net/clock.h"
-#include "phantom/node/miner.h"
-#include "phantom/wallet/address.h"
+#include "products/phantom/node/miner.h"
+#include "products/phantom/wallet/address.h"
 
 #define KEY "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798"
 

@@ -1,5 +1,5 @@
 /* All vectors of BIP-327, the edges of the scalar arithmetic, and a session of 128 signers. */
-#include "phantom/crypto/musig.h"
+#include "products/phantom/crypto/musig.h"
 #include "tests/phantom/wallet_vectors.h"
 
 #include <secp256k1_schnorrsig.h>

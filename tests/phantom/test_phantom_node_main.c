@@ -1,8 +1,8 @@
 /* The command line of dsdn-dag-node (docs/man/dsdn-dag-node.1).  No node is started. */
 #include "tests/support/command_lines.h"
 
-#include "phantom/node/cache_bench.h"
-#include "phantom/node/node.h"
+#include "products/phantom/node/cache_bench.h"
+#include "products/phantom/node/node.h"
 
 #include <errno.h>
 

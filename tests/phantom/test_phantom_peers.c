@@ -1,6 +1,6 @@
 /* The links between two nodes on the loopback interface, under a clock that the test sets. */
 #include "net/clock.h"
-#include "phantom/node/peers.h"
+#include "products/phantom/node/peers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Who pays for a fork (docs/formats/phantom-dag.md, "Forks").  Seat 0 makes every vertex. */
-#include "phantom/seat/internal.h"
+#include "products/phantom/seat/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

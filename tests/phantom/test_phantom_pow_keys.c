@@ -2,7 +2,7 @@
  */
 #include "tests/support/scratch.h"
 
-#include "phantom/crypto/pow.h"
+#include "products/phantom/crypto/pow.h"
 #include "tests/support/fail_call.h"
 
 #include <randomx.h>

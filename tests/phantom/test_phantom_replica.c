@@ -7,8 +7,8 @@
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
-#include "phantom/node/routes.h"
-#include "phantom/views/register.h"
+#include "products/phantom/node/routes.h"
+#include "products/phantom/views/register.h"
 #include "tests/phantom/seats.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"

@@ -3,14 +3,14 @@
    --wrap=phantom_client_call --wrap=phantom_client_apply */
 /* The routes of a node that is the hub's only seat.  The replica and its files are real; the linker replaces
  * the server and the clock. */
-#include "phantom/node/bond.h"
-#include "phantom/node/cache_bench.h"
-#include "phantom/node/derive.h"
-#include "phantom/rules/seats/queries.h"
+#include "products/phantom/node/bond.h"
+#include "products/phantom/node/cache_bench.h"
+#include "products/phantom/node/derive.h"
+#include "products/phantom/rules/seats/queries.h"
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
-#include "phantom/node/routes.h"
+#include "products/phantom/node/routes.h"
 #include "tests/phantom/sim/hub.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"

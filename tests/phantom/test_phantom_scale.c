@@ -4,7 +4,7 @@
  * test_phantom_scale full: the throughput of 16 and then 64 saturated shards, in simulated time.  So that one core can saturate
  * them, a committee has 4 seats and a vertex 2 events.  Links and imports take a larger part of that capacity than of the default one.
  * test_phantom_scale committees: 64 shards of 21 seats and a hub of 64, under a light load. */
-#include "phantom/duties/duties.h"
+#include "products/phantom/duties/duties.h"
 #include "tests/phantom/linked.h"
 #include "tests/phantom/sim/sim.h"
 

@@ -2,7 +2,7 @@
 /* What one seat keeps about its events, peers and vertices, and how it ends without memory. */
 #include "tests/phantom/one_seat.h"
 
-#include "phantom/crypto/blake3.h"
+#include "products/phantom/crypto/blake3.h"
 #include "tests/support/fail_nth.h"
 
 static void coins_follow_from_the_secret_key_and_the_place_of_the_vertex(void **state)

@@ -1,7 +1,7 @@
 /* The commands of dsdn-signer, and its keys and files as docs/formats/phantom-wallet.md defines them. */
 #include "tests/support/scratch.h"
 
-#include "phantom/apps/keyring/keyring.h"
+#include "products/phantom/apps/keyring/keyring.h"
 #include "tests/support/fail_call.h"
 
 #include <signal.h>

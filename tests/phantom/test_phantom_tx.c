@@ -1,7 +1,7 @@
 /* Transactions and predicates: what is accepted, and the reason for each refusal. */
 #include "tests/phantom/chain.h"
 
-#include "phantom/rules/ledger/predicate.h"
+#include "products/phantom/rules/ledger/predicate.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

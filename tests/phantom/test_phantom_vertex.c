@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "log/hash.h"
-#include "phantom/rules/rivals.h"
-#include "phantom/rules/seats/build.h"
+#include "products/phantom/rules/rivals.h"
+#include "products/phantom/rules/seats/build.h"
 #include "tests/phantom/sim/hub.h"
 
 enum { STATUS = 1, VERTEX = 2, WANT_VERTEX = 3, WANT_PAGE = 4, SIGNATURE = 6, WANT_BATCHES = 7, BATCHES = 8, EVENTS = 9 };

@@ -2,7 +2,7 @@
 #ifndef TESTS_PHANTOM_WALLET_WORLD_H
 #define TESTS_PHANTOM_WALLET_WORLD_H
 
-#include "phantom/wallet/payjoin.h"
+#include "products/phantom/wallet/payjoin.h"
 #include "tests/phantom/chain.h"
 
 #include <setjmp.h>

@@ -4,7 +4,7 @@
 #include "roles/storage/effects.h"
 #include "roles/storage/spread.h"
 #include "roles/storage/weight.h"
-#include "sinks/files/exposure.h"
+#include "sinks/transfer/exposure.h"
 
 enum { DATA = 8, PARITY = 4, PIECES = DATA + PARITY, UNIT = 1000, ZONES = 3, CLASSES = 4 };
 

@@ -7,7 +7,7 @@
 /* The SDK's operations on buckets, on a network in memory (docs/reference/sdk.md). */
 #include "tests/support/client_space_rig.h"
 
-#include "client/buckets/space_as.h"
+#include "products/storage/client/buckets/space_as.h"
 #include "tests/support/sdk_call.h"
 
 static unsigned tidied, renewed, conflicts;

@@ -10,10 +10,10 @@
 /* What the SDK passes on to the client, and what it makes of the results (docs/reference/sdk.md). */
 #include "tests/support/client_rig.h"
 
-#include "client/deploy/deploy.h"
-#include "client/files/get.h"
-#include "client/work/job.h"
-#include "client/work/privacy.h"
+#include "products/compute/client/deploy/deploy.h"
+#include "products/storage/client/files/get.h"
+#include "products/compute/client/work/job.h"
+#include "products/compute/client/work/privacy.h"
 #include "client/dev/dev.h"
 #include "roles/work/queries.h"
 #include "tests/support/sdk_call.h"

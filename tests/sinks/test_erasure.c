@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "roles/rent/queries.h"
-#include "sinks/files/make.h"
+#include "products/storage/files/make.h"
 
 #include <sodium.h>
 #include <stdlib.h>

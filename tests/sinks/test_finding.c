@@ -2,7 +2,7 @@
 #include "sinks/validator/finding.h"
 #include "roles/wasm/area.h"
 #include "roles/wasm/machine.h"
-#include "sinks/exec/answer.h"
+#include "products/compute/workload/answer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

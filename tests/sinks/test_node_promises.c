@@ -8,7 +8,7 @@
 #include "roles/authority/isolation.h"
 #include "roles/protocol.h"
 #include "roles/storage/placement.h"
-#include "sinks/files/exposure.h"
+#include "sinks/transfer/exposure.h"
 #include "sinks/node/holdback.h"
 #include "tests/support/door_util.h"
 #include "tests/support/sink_rows.h"

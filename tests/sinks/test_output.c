@@ -1,7 +1,7 @@
 /* link: --wrap=fchown --wrap=syncfs */
 /* Files on the user's disk: nothing else is touched, nothing is exposed, and a name only ever shows a
  * complete file. */
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 #include "tests/support/skip.h"

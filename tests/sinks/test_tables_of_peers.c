@@ -1,6 +1,6 @@
 /* The small tables of fixed size in which sinks remember others: when an entry ends, and which one makes room. */
 #include "sinks/committee/peers.h"
-#include "sinks/gateway/limit.h"
+#include "products/storage/gateway/limit.h"
 #include "sinks/transfer/away.h"
 #include "tests/support/scratch.h"
 

@@ -2,7 +2,7 @@
  * specification and must be the same with every version of wabt. */
 #include "tests/support/wasm_run.h"
 
-#include "sinks/exec/wasm/program.h"
+#include "sinks/wasm/program.h"
 
 struct bytes {
     uint8_t at[512];

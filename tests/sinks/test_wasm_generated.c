@@ -32,7 +32,7 @@ static const struct instructions {
     const char *signature;
 } instructions[] = {
 #define INSTRUCTIONS(first, last, immediates, signature) {first, last, signature},
-#include "sinks/exec/wasm/instructions.def"
+#include "sinks/wasm/instructions.def"
 };
 
 static uint8_t module[1 << 20], function;

@@ -1,8 +1,8 @@
-/* link: dsdn_exec */
+/* link: dsdn_compute */
 /* The fast loop must reach the states of the exact loop, also for code that no compiler emits. */
 #include "tests/support/scratch.h"
 
-#include "sinks/exec/wasm.h"
+#include "sinks/wasm/wasm.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
 

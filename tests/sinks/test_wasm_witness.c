@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "roles/wasm/judge.h"
-#include "sinks/exec/wasm.h"
+#include "sinks/wasm/wasm.h"
 
 #include <stdio.h>
 #include <stdlib.h>

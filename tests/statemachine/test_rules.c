@@ -1,6 +1,6 @@
-/* link: dsdn_exec */
+/* link: dsdn_compute */
 /* Ledgers that record their rules: upgrades, readers with other schemas, and modules that must be refused. */
-#include "sinks/exec/ledger_module.h"
+#include "products/ledger/module/ledger_module.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/direct.h"
 #include "statemachine/rules.h"

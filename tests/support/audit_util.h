@@ -2,7 +2,7 @@
 #ifndef DSDN_TESTS_AUDIT_UTIL_H
 #define DSDN_TESTS_AUDIT_UTIL_H
 
-#include "audit/audit.h"
+#include "products/audit/audit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,14 +4,14 @@
 #ifndef DSDN_TESTS_BACKUP_RIG_H
 #define DSDN_TESTS_BACKUP_RIG_H
 
-#include "client/backup/check.h"
-#include "client/backup/restore.h"
-#include "client/backup/run.h"
-#include "client/backup/snapshots.h"
-#include "client/backup/spares.h"
+#include "products/storage/client/backup/check.h"
+#include "products/storage/client/backup/restore.h"
+#include "products/storage/client/backup/run.h"
+#include "products/storage/client/backup/snapshots.h"
+#include "products/storage/client/backup/spares.h"
 #include "log/hash.h"
 #include "log/store/system/remove_tree.h"
-#include "sinks/buckets/seal.h"
+#include "products/storage/buckets/seal.h"
 #include "tests/support/bucket_invariants.h"
 #include "tests/support/folders_rig.h"
 

@@ -12,7 +12,7 @@
 #ifndef DSDN_TESTS_BUCKET_INVARIANTS_H
 #define DSDN_TESTS_BUCKET_INVARIANTS_H
 
-#include "sinks/buckets/needs.h"
+#include "products/storage/buckets/needs.h"
 #include "tests/support/space_rig.h"
 
 #include <sys/param.h>

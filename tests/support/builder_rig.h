@@ -2,7 +2,7 @@
 #ifndef DSDN_TESTS_BUILDER_RIG_H
 #define DSDN_TESTS_BUILDER_RIG_H
 
-#include "client/images/build.h"
+#include "products/compute/client/images/build.h"
 #include "log/store/system/remove_tree.h"
 
 #include <setjmp.h>

@@ -1,12 +1,12 @@
-/* client_space_rig.h: replaces client/buckets/space.h with a space on a network in memory, beside a scripted gateway.
+/* client_space_rig.h: replaces products/storage/client/buckets/space.h with a space on a network in memory, beside a scripted gateway.
  * The test's `link:` comment wraps each function that has an INSTEAD here.  Static functions only. */
 #ifndef DSDN_TESTS_CLIENT_SPACE_RIG_H
 #define DSDN_TESTS_CLIENT_SPACE_RIG_H
 
-#include "client/buckets/bucket_history.h"
-#include "client/deploy/record.h"
+#include "products/storage/client/buckets/bucket_history.h"
+#include "products/compute/client/deploy/record.h"
 #include "client/money/quote.h"
-#include "services/host/control/space_requests.h"
+#include "products/storage/remote/space_requests.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"
 

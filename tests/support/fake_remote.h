@@ -10,7 +10,7 @@
 
 #include "log/chunk_sections.h"
 #include "roles/protocol.h"
-#include "sinks/buckets/volume.h"
+#include "products/storage/buckets/volume.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -10,9 +10,9 @@
 #include "tests/support/roles_util.h"
 
 #include "log/chunk_tree.h"
-#include "sinks/files/download.h"
-#include "sinks/files/seen.h"
-#include "sinks/files/upload.h"
+#include "products/storage/files/download.h"
+#include "products/storage/files/seen.h"
+#include "products/storage/files/upload.h"
 
 enum { HELD = 512, FLIGHT = 16, BUNDLES = 64 };
 

@@ -1,8 +1,8 @@
-/* folders_rig.h: the calls of client/folders/ as whole commands, in a scratch directory and on a fake network.  Static functions only. */
+/* folders_rig.h: the calls of products/storage/client/folders/ as whole commands, in a scratch directory and on a fake network.  Static functions only. */
 #ifndef DSDN_TESTS_FOLDERS_RIG_H
 #define DSDN_TESTS_FOLDERS_RIG_H
 
-#include "client/folders/private.h"
+#include "products/storage/client/folders/private.h"
 #include "tests/support/space_rig.h"
 
 #include <errno.h>

@@ -2,8 +2,8 @@
 #ifndef DSDN_TESTS_SUPPORT_FORMAT_1_H
 #define DSDN_TESTS_SUPPORT_FORMAT_1_H
 
-#include "sinks/buckets/commit.h"
-#include "sinks/files/format.h"
+#include "products/storage/buckets/commit.h"
+#include "products/storage/files/format/format.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #ifndef DSDN_TESTS_GUEST_RIG_H
 #define DSDN_TESTS_GUEST_RIG_H
 
-#include "guest/streams.h"
+#include "products/compute/guest/streams.h"
 #include "log/store/system/remove_tree.h"
 #include "net/mux/join.h"
 #include "tests/support/image_rig.h"

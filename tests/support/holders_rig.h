@@ -15,7 +15,7 @@
 #include "roles/authority/planner.h"
 #include "roles/storage/deposit.h"
 #include "roles/storage/copies.h"
-#include "services/host/bucket_remote_private.h"
+#include "products/storage/remote/bucket_remote_private.h"
 
 #include <sys/param.h>
 

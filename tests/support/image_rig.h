@@ -3,8 +3,8 @@
 #ifndef DSDN_TESTS_IMAGE_RIG_H
 #define DSDN_TESTS_IMAGE_RIG_H
 
-#include "sinks/exec/image/run.h"
-#include "sinks/exec/vm/identity.h"
+#include "products/compute/runtimes/image/run.h"
+#include "products/compute/runtimes/vm/identity.h"
 #include "tests/support/scratch.h"
 #include "tests/support/skip.h"
 

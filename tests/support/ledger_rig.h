@@ -4,7 +4,7 @@
 
 #include "tests/support/engine_util.h"
 
-#include "sinks/exec/ledger_module.h"
+#include "products/ledger/module/ledger_module.h"
 #include "statemachine/rules.h"
 #include "statemachine/undo.h"
 

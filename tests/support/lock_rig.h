@@ -2,9 +2,9 @@
 #ifndef DSDN_TESTS_LOCK_RIG_H
 #define DSDN_TESTS_LOCK_RIG_H
 
-#include "sinks/buckets/recover.h"
-#include "sinks/buckets/seal.h"
-#include "sinks/buckets/versions.h"
+#include "products/storage/buckets/recover.h"
+#include "products/storage/buckets/seal.h"
+#include "products/storage/buckets/versions.h"
 #include "tests/support/space_rig.h"
 
 #define MINUTE UINT64_C(60000)

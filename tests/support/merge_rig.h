@@ -5,9 +5,9 @@
 #ifndef DSDN_TESTS_MERGE_RIG_H
 #define DSDN_TESTS_MERGE_RIG_H
 
-#include "sinks/buckets/history.h"
-#include "sinks/buckets/map.h"
-#include "sinks/buckets/upkeep.h"
+#include "products/storage/buckets/history.h"
+#include "products/storage/buckets/map.h"
+#include "products/storage/buckets/upkeep.h"
 #include "tests/support/random.h"
 #include "tests/support/space_rig.h"
 

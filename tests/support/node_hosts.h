@@ -8,7 +8,7 @@
 #include "roles/duties/game.h"
 #include "roles/game/queries.h"
 #include "roles/work/queries.h"
-#include "sinks/exec/workload.h"
+#include "products/compute/workload/workload.h"
 #include "sinks/node/node.h"
 
 enum { STEPS_MAX = 1000000, SECONDS_MAX = 3000, HEARD = 4096 };

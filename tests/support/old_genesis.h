@@ -4,7 +4,7 @@
 #define DSDN_TESTS_SUPPORT_OLD_GENESIS_H
 
 #include "log/genesis.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef DSDN_TESTS_PACKS_RIG_H
 #define DSDN_TESTS_PACKS_RIG_H
 
-#include "sinks/buckets/packs.h"
+#include "products/storage/buckets/packs.h"
 #include "tests/support/fake_remote.h"
 #include "tests/support/io_fault.h"
 

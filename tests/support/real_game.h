@@ -10,8 +10,8 @@
 #include "roles/duties/game.h"
 #include "roles/game/queries.h"
 #include "roles/work/queries.h"
-#include "sinks/exec/wasm/machine.h"
-#include "sinks/exec/workload.h"
+#include "sinks/wasm/machine.h"
+#include "products/compute/workload/workload.h"
 
 enum { STEPS_MAX = 1000000, TURN_MS = 60000, BOND = 10, STAKE = 500 };
 

@@ -3,8 +3,8 @@
 #define DSDN_TESTS_RUN_STORE_H
 
 #include "log/hash.h"
-#include "sinks/buckets/bytes.h"
-#include "sinks/buckets/run_block.h"
+#include "products/storage/buckets/bytes.h"
+#include "products/storage/buckets/run_block.h"
 
 #include <stdlib.h>
 

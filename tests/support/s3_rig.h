@@ -4,9 +4,9 @@
 
 #include "net/clock.h"
 #include "net/loop.h"
-#include "services/s3/api.h"
-#include "sinks/buckets/tails.h"
-#include "sinks/s3/hmac.h"
+#include "products/storage/s3/api.h"
+#include "products/storage/buckets/tails.h"
+#include "products/storage/formats/s3/hmac.h"
 #include "tests/support/space_rig.h"
 
 #include <errno.h>

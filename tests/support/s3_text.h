@@ -2,11 +2,11 @@
 #ifndef DSDN_TESTS_SUPPORT_S3_TEXT_H
 #define DSDN_TESTS_SUPPORT_S3_TEXT_H
 
-#include "sinks/s3/body.h"
+#include "products/storage/formats/s3/body.h"
 
 #include <stdlib.h>
 
-/* The credentials of AWS's examples, with which the requests in tests/sinks/s3_requests were also signed. */
+/* The credentials of AWS's examples, with which the requests in tests/storage/s3_requests were also signed. */
 static struct s3_key example_key = {"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "example", {"*", "", true, false}, 0};
 static struct s3_keys example_keys = {{1}, 1, &example_key, false};
 enum { RECORDED_AT = 1798330730 };

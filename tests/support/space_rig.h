@@ -2,8 +2,8 @@
 #ifndef DSDN_TESTS_SPACE_RIG_H
 #define DSDN_TESTS_SPACE_RIG_H
 
-#include "sinks/buckets/stream.h"
-#include "sinks/files/format.h"
+#include "products/storage/buckets/stream.h"
+#include "products/storage/files/format/format.h"
 #include "tests/support/fake_remote.h"
 #include "tests/support/fake_tails.h"
 #include "tests/support/format_1.h"

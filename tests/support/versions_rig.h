@@ -2,8 +2,8 @@
 #ifndef DSDN_TESTS_VERSIONS_RIG_H
 #define DSDN_TESTS_VERSIONS_RIG_H
 
-#include "sinks/buckets/deleted.h"
-#include "sinks/buckets/versions.h"
+#include "products/storage/buckets/deleted.h"
+#include "products/storage/buckets/versions.h"
 #include "tests/support/space_rig.h"
 
 enum { RIG_TEXT_CAP = 64 };

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "roles/wasm/step.h"
-#include "sinks/exec/wasm.h"
+#include "sinks/wasm/wasm.h"
 
 /* The bytes of a file, which are the caller's to free. */
 static inline uint8_t *file_bytes(const char *path, size_t *len)

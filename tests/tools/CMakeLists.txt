@@ -23,11 +23,11 @@ add_executable(verdicts verdicts.c)
 target_link_libraries(verdicts PRIVATE dsdn_audit)
 # For test_ledger_builds.sh and bench/ledger: a ledger of random events.
 add_executable(ledger_log ledger_log.c)
-target_link_libraries(ledger_log PRIVATE dsdn_audit dsdn_exec)
+target_link_libraries(ledger_log PRIVATE dsdn_audit dsdn_ledger_module)
 dsdn_loads_catalogues(ledger_log)
 # For test_false_preconfirmations.sh: a sequencer that does not keep its word.
 add_executable(false_sequencer false_sequencer.c)
-target_link_libraries(false_sequencer PRIVATE dsdn_audit dsdn_exec dsdn_adapters)
+target_link_libraries(false_sequencer PRIVATE dsdn_audit dsdn_ledger_module dsdn_adapters)
 dsdn_loads_catalogues(false_sequencer)
 # For test_names.sh: a program that uses the shared client library.
 add_executable(client_calls client_calls.c)
@@ -37,7 +37,7 @@ add_executable(rows_peer rows_peer.c)
 target_link_libraries(rows_peer PRIVATE dsdn_service_host)
 # For test_service_hosting.sh: requests that a node must refuse.
 add_executable(service_calls service_calls.c)
-target_link_libraries(service_calls PRIVATE dsdn_sinks PkgConfig::CMOCKA)
+target_link_libraries(service_calls PRIVATE dsdn_compute PkgConfig::CMOCKA)
 # For test_bad_layers.sh: a line to a program that spoils what it answers.
 add_executable(bad_line bad_line.c)
 target_link_libraries(bad_line PRIVATE dsdn_net)
@@ -46,7 +46,7 @@ add_executable(refusing refusing.c)
 target_link_libraries(refusing PRIVATE dsdn_build)
 # For test_microvm.sh, test_microvm_exact.sh and bench/images: virtual machines without a network.
 add_executable(machine machine.c ${PROJECT_SOURCE_DIR}/net/mux/mux.c)
-target_link_libraries(machine PRIVATE dsdn_exec)
+target_link_libraries(machine PRIVATE dsdn_compute)
 add_dependencies(machine dsdn-guest)
 # For test_compute.sh: a node whose results are false.
 file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/node/*.c)

@@ -10,7 +10,7 @@
 #include "adapters/days/keep/writer.h"
 #include "log/genesis.h"
 #include "log/preconfirmation.h"
-#include "sinks/exec/ledger_module.h"
+#include "products/ledger/module/ledger_module.h"
 #include "statemachine/rules.h"
 #include "views/modules/catalogue_load.h"
 

@@ -4,9 +4,9 @@
  * The first module founds the ledger, and the others are published at even distances.  The events depend only
  * on the seed and the schemas, so different builds of one catalogue get the same.  They come from the
  * generator of `fixture fuzz`, which sees no state here. */
-#include "audit/fuzz/generator.h"
+#include "products/audit/fuzz/generator.h"
 #include "log/archive.h"
-#include "sinks/exec/ledger_module.h"
+#include "products/ledger/module/ledger_module.h"
 #include "statemachine/rules.h"
 #include "views/modules/catalogue_load.h"
 

@@ -1,4 +1,4 @@
-/* Builds and runs virtual machines without a network, for the tests of sinks/exec/qemu and for bench/images.
+/* Builds and runs virtual machines without a network, for the tests of products/compute/runtimes/qemu and for bench/images.
  *
  *     machine build FILE PACKAGE MIB
  *     machine check FILE
@@ -11,11 +11,11 @@
  * `run` prints the ending, the instruction count and the output.  `serve` prints a service's log up to the
  * first exit of its command, and answers each call to another host with that host's name.  DSDN_CGROUP names
  * a cgroup.  The exit status is 0 for any result, and 1 for an error. */
-#include "guest/streams.h"
+#include "products/compute/guest/streams.h"
 #include "net/mux/mux.h"
-#include "sinks/exec/qemu/file.h"
-#include "sinks/exec/qemu/probe.h"
-#include "sinks/exec/qemu/snapshot.h"
+#include "products/compute/runtimes/qemu/file.h"
+#include "products/compute/runtimes/qemu/probe.h"
+#include "products/compute/runtimes/qemu/snapshot.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

@@ -1,10 +1,10 @@
 /* node_liar.c: for test_compute.sh: dsdn-node, but for one bit in the output of each workload.  It sticks to
  * that: all states that it names in a game are those of a machine that ended so.  And to who gets the result it
  * says that there is no store.  In each matrix product it alters the last entry. */
-#include "sinks/exec/answer.h"
-#include "sinks/exec/matrix/matrix.h"
-#include "sinks/exec/vm.h"
-#include "sinks/exec/wasm/machine.h"
+#include "products/compute/workload/answer.h"
+#include "products/compute/runtimes/matrix/matrix.h"
+#include "products/compute/runtimes/vm.h"
+#include "sinks/wasm/machine.h"
 
 bool __real_wasm_run(struct wasm_machine *m, uint64_t until, bool exactly);
 bool __wrap_wasm_run(struct wasm_machine *m, uint64_t until, bool exactly);

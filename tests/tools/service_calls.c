@@ -4,8 +4,8 @@
 #include "log/key_file.h"
 #include "net/link/identity.h"
 #include "net/mux/call.h"
-#include "sinks/service/description.h"
-#include "sinks/service/request.h"
+#include "products/compute/service/description.h"
+#include "products/compute/service/request.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

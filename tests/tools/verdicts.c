@@ -1,6 +1,6 @@
 /* verdicts SOURCE...: prints what `dsdn-replay --verify --require authorised --json` prints for each source, one line each.  A directory is exported
  * to NAME.dsdn in the current one, and that is verified.  For test_verifier.sh, which has too many logs to start a process for each. */
-#include "audit/audit.h"
+#include "products/audit/audit.h"
 #include "views/output.h"
 
 #include <string.h>

@@ -4,8 +4,8 @@
  * The audit blocks the main thread, for hours at first, so the server's loop is a job on another.  They share
  * only `posted`. */
 #include "apps/replay/commands.h"
-#include "audit/audit.h"
-#include "audit/driver/standing.h"
+#include "products/audit/audit.h"
+#include "products/audit/driver/standing.h"
 #include "net/clock.h"
 #include "net/workers.h"
 #include "services/host/pages.h"

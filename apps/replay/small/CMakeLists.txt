@@ -1,26 +1,27 @@
 # The preset `replay`: dsdn-replay without servers, peers and SQLite.  An auditor has to trust the engine (log/, statemachine/, roles/),
-# the interpreter (dsdn_exec) and the folders below, each without its subfolders.  The linker drops what nothing calls.
+# the interpreter (sinks/wasm/), products/ledger/module/ and the folders below, each without its subfolders.
+# The linker drops what nothing calls.
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv>=1.44.2)
 
 set(folders
     net net/download
     adapters adapters/avail adapters/celestia adapters/celestia/verify adapters/days adapters/days/read adapters/tickets
-    sinks/audit sinks/patterns
+    sinks/audit sinks/join sinks/output sinks/validator
     views views/lists views/modules views/reports views/statement views/tiers views/words
-    audit audit/* audit/questions/rows audit/saved/files verifier/page
+    products/audit products/audit/* products/audit/questions/rows products/audit/saved/files products/audit/browser/page
+    products/compute/audit products/compute/wasi products/compute/workload products/storage/patterns
     apps/cli apps/replay)
 list(TRANSFORM folders APPEND /*.c OUTPUT_VARIABLE patterns)
-list(APPEND patterns sinks/files/descriptor.c sinks/files/format.c sinks/files/output*.c sinks/join/signers.c sinks/validator/outbox.c)
-list(APPEND patterns services/host/p2p/proof_files.c)
 list(TRANSFORM patterns PREPEND ${PROJECT_SOURCE_DIR}/)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
+list(FILTER sources EXCLUDE REGEX "/audit/browser/[^/]*$")
 
 add_library(dsdn_audit STATIC ${sources})
 dsdn_embed(dsdn_audit ../../../views/reports/report_page.html page_html)
-target_link_libraries(dsdn_audit PUBLIC dsdn_exec dsdn_roles dsdn_statemachine dsdn_log OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD
+dsdn_embed(dsdn_audit ../../../products/compute/wasi/adapter.wasm dsdn_wasi_adapter_module)
+target_link_libraries(dsdn_audit PUBLIC dsdn_ledger_module dsdn_roles dsdn_statemachine dsdn_log OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD
                                         PkgConfig::JANSSON PkgConfig::LMDB PkgConfig::CURL PkgConfig::UV)
-target_link_libraries(dsdn_exec PRIVATE dsdn_audit) # for sinks/files and sinks/patterns
 
 add_executable(dsdn-replay left_out.c) # main comes from the library
 target_link_libraries(dsdn-replay PRIVATE dsdn_audit)

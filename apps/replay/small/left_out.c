@@ -2,9 +2,9 @@
 #include "adapters/celestia/reader_private.h"
 #include "adapters/tickets/ticket.h"
 #include "apps/replay/commands.h"
-#include "audit/heights/network.h"
-#include "audit/derive/fallback/witnesses.h"
-#include "sinks/files/unicode.h"
+#include "products/audit/heights/network.h"
+#include "products/audit/derive/fallback/witnesses.h"
+#include "sinks/unicode/unicode.h"
 #include "views/lists/records.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"

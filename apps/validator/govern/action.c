@@ -1,7 +1,7 @@
 /* action.c: turns the words of a command, such as `parameter row_fee 120`, into a governed event. */
 #include "apps/validator/govern/private.h"
 
-#include "client/files/manifest.h"
+#include "products/storage/client/files/manifest.h"
 #include "client/heights.h"
 #include "log/text/duration.h"
 #include "log/typed.h"

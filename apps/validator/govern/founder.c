@@ -4,7 +4,7 @@
 
 #include "log/key_file.h"
 #include "roles/protocol.h"
-#include "sinks/images/catalog.h"
+#include "products/compute/images/catalog.h"
 #include "views/address.h"
 
 #include <sys/param.h>

@@ -11,7 +11,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
-#include "sinks/files/output.h"
+#include "sinks/output/output.h"
 #include "sinks/publish/signing_request.h"
 #include "views/address.h"
 #include "views/client/preview.h"

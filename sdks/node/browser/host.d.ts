@@ -2,7 +2,7 @@
 import type {Progress} from './index.js';
 
 export interface Job {
-  /** An exported function of verifier/host.h, and its arguments. */
+  /** An exported function of products/audit/browser/host.h, and its arguments. */
   call: 'log' | 'report' | 'proof' | 'file';
   texts: string[];
   /** Files that the module finds under these names. */

@@ -1,4 +1,4 @@
-// The DSDN verifier for browsers and Node.  index.d.ts describes the interface, and verifier/host.h the WebAssembly module.
+// The DSDN verifier for browsers and Node.  index.d.ts describes the interface, and products/audit/browser/host.h the WebAssembly module.
 // A browser needs only this file and the module.  In Node, node.js adds a thread, the disk and the network.
 
 /** @import {Input, Options, Progress, VerifyOptions} from './index.js' */
@@ -226,7 +226,7 @@ export async function instantiate(module, platform) {
   };
   /** @type {WebAssembly.Imports} */ const imports = {};
   for (const {module: from, name} of WebAssembly.Module.imports(module))
-    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name.replace('__wrap_', '')} is not part of this build`); }; // see verifier/absent.txt
+    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name.replace('__wrap_', '')} is not part of this build`); }; // see products/audit/browser/absent.txt
   if (platform.threads) imports.env.memory = platform.threads.memory;
   const exports = /** @type {any} */ ((await WebAssembly.instantiate(module, {...imports, host})).exports);
   exports._initialize();

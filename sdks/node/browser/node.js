@@ -1,6 +1,6 @@
 // Runs an audit in Node.  The module blocks, so it gets a thread, which runs this file too.  That thread uses the disk itself.  The
 // calling thread makes its requests, sends each response through a channel, and wakes it through shared memory.  It also
-// starts the further threads that verifier-threads.wasm asks for (verifier/threads.c).
+// starts the further threads that verifier-threads.wasm asks for (products/audit/browser/threads.c).
 import {randomUUID} from 'node:crypto';
 import fs from 'node:fs';
 import http from 'node:http';

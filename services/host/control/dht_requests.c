@@ -2,7 +2,7 @@
 
 #include "roles/storage/queries.h"
 #include "services/host/p2p/dht.h"
-#include "sinks/gateway/find.h"
+#include "sinks/transfer/find.h"
 
 #include <stdio.h>
 #include <stdlib.h>

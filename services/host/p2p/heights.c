@@ -7,7 +7,7 @@
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
 #include "services/host/follower.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "services/host/p2p/proof_gaps.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "adapters/p2p/heights.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/p2p.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 
 enum { SPANS_MAX = 64 };
 

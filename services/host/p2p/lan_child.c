@@ -1,7 +1,7 @@
 #include "services/host/p2p/lan_child.h"
 
 #include "net/clock.h"
-#include "sinks/exec/helper_program.h"
+#include "sinks/sandbox/helper_program.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 #include "adapters/p2p/heights.h"
 #include "net/backoff.h"
 #include "net/clock.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 
 #include <assert.h>
 #include <inttypes.h>

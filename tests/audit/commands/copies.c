@@ -1,11 +1,11 @@
 /* The commands that write files: export, generate, checkpoint and cosign; and the policy for cosignatures. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/questions/audit_log.h"
-#include "audit/check/cosignature.h"
-#include "audit/derive/index_copy.h"
-#include "audit/check/scan.h"
-#include "audit/derive/source.h"
+#include "products/audit/questions/audit_log.h"
+#include "products/audit/check/cosignature.h"
+#include "products/audit/derive/index_copy.h"
+#include "products/audit/check/scan.h"
+#include "products/audit/derive/source.h"
 #include "log/hash.h"
 #include "log/key_file.h"
 

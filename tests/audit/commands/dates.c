@@ -1,7 +1,7 @@
 /* Dates and times as places, and ranges that go beyond the source. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/derive/source.h"
+#include "products/audit/derive/source.h"
 
 #define SECOND(n)      "1970-01-01T07:00:" #n "+07:00" /* the time of batch n - 10 */
 #define LATER          "2026-03-01"

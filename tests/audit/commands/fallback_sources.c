@@ -2,7 +2,7 @@
 #include "tests/audit/commands/rig.h"
 
 #include "adapters/fallback/layer.h"
-#include "audit/derive/source.h"
+#include "products/audit/derive/source.h"
 #include "tests/support/fail_call.h"
 
 #define FROM_BOTH ON("quorum:127.0.0.1:1,127.0.0.1:2", .genesis = "log.json")

@@ -1,7 +1,7 @@
 /* The search for further faults (`--max-errors`) in a source that cannot deliver every batch. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/check/run.h"
+#include "products/audit/check/run.h"
 
 struct fault {
     int code;

@@ -1,7 +1,7 @@
 /* No question is answered from a batch that is not genuine, by whichever way it reaches its answer. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/fixture/fixture.h"
+#include "products/audit/fixture/fixture.h"
 
 #define HEAD .table = "head", .key = "0"
 

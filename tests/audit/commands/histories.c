@@ -2,7 +2,7 @@
  * receipts. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/questions/refusal.h"
+#include "products/audit/questions/refusal.h"
 
 static void event_places_are_sorted_newest_first(void **state)
 {

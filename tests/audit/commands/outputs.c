@@ -1,11 +1,11 @@
 /* What the commands share: their outputs, the kinds of source, and saved progress. */
-#include "audit/heights/certified.h"
+#include "products/audit/heights/certified.h"
 #include "tests/audit/commands/rig.h"
 #include "tests/support/skip.h"
 
-#include "audit/capsule/capsule_log.h"
-#include "audit/questions/refusal.h"
-#include "audit/check/run.h"
+#include "products/audit/capsule/capsule_log.h"
+#include "products/audit/questions/refusal.h"
+#include "products/audit/check/run.h"
 #include "log/hash.h"
 #include "log/key_file.h"
 

@@ -1,10 +1,10 @@
 /* `exec`: runs, traces, single steps and comparisons of WebAssembly modules. */
 #include "tests/audit/commands/rig.h"
-#include "sinks/exec/wasi/folder.h"
+#include "products/compute/wasi/folder.h"
 #include "tests/support/wat.h"
 
-#include "audit/tools/exec_load.h"
-#include "sinks/exec/wasi/folder.h"
+#include "products/compute/audit/exec_load.h"
+#include "products/compute/wasi/folder.h"
 
 #define EXEC(verb, module, ...)         OPTIONS(.arguments = {{verb, module}, 2}, __VA_ARGS__)
 #define EXEC_WITH(verb, module, second) OPTIONS(.arguments = {{verb, module, second}, 3})

@@ -1,7 +1,7 @@
 /* The commands that answer questions about a log: diff, bisect, whatif, why, inspect, query, prove, and --receipts. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/copies/sides.h"
+#include "products/audit/copies/sides.h"
 
 #define BOTH(a, b, ...) OPTIONS(.arguments = {{a, b}, 2}, __VA_ARGS__)
 

@@ -2,8 +2,8 @@
  * earlier ones. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/sample/sample.h"
-#include "audit/check/run.h"
+#include "products/audit/sample/sample.h"
+#include "products/audit/check/run.h"
 
 #define RECORDED         DSDN_SOURCE_DIR "/tests/released/recorded.dsdn"
 #define RECORDED_GENESIS DSDN_SOURCE_DIR "/tests/released/genesis.json"

@@ -1,4 +1,4 @@
-/* rig.h: runs the commands of audit/audit.h in a scratch directory, on a small log whose every number is known.
+/* rig.h: runs the commands of products/audit/audit.h in a scratch directory, on a small log whose every number is known.
  * Each file that includes it has a directory and a log of its own.
  *
  * Batch s of the log has the time 10 s + s seconds and the origin 100 + 10 * (s / 2).  Its first transaction has one event, which
@@ -10,13 +10,13 @@
 #include "tests/support/engine_util.h"
 #include "tests/support/scratch.h"
 
-#include "audit/audit.h"
+#include "products/audit/audit.h"
 #include "log/archive.h"
 #include "log/index.h"
 #include "log/store.h"
 #include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
-#include "audit/tools/compute.h"
+#include "products/compute/audit/compute.h"
 
 #include <jansson.h>
 

@@ -2,9 +2,9 @@
 #include "tests/audit/commands/rig.h"
 #include "views/catalogues.h"
 
-#include "audit/progress.h"
-#include "audit/derive/source.h"
-#include "audit/decide/words.h"
+#include "products/audit/progress.h"
+#include "products/audit/derive/source.h"
+#include "products/audit/decide/words.h"
 
 /* ---- levels ---- */
 

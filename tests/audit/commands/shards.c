@@ -1,7 +1,7 @@
 /* `dsdn-replay shard`: the files of docs/formats/shard.md, how a log is divided, and what the merge believes. */
 #include "tests/audit/commands/rig.h"
 
-#include "audit/shard/shard.h"
+#include "products/audit/shard/shard.h"
 #include "log/key_file.h"
 
 #define PLAN_TAG   "dsdn/shard-plan/1"

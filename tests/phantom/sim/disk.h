@@ -2,7 +2,7 @@
 #ifndef TESTS_PHANTOM_SIM_DISK_H
 #define TESTS_PHANTOM_SIM_DISK_H
 
-#include "phantom/seat/seat.h"
+#include "products/phantom/seat/seat.h"
 
 /* Entries are appended to a ring.  Offsets only grow; an entry is gone once the ring has turned over it. */
 struct sim_disk {

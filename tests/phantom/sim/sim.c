@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "phantom/rules/catalogue.h"
+#include "products/phantom/rules/catalogue.h"
 
 struct sim_message {
     struct sim_message *next;

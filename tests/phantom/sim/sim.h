@@ -3,7 +3,7 @@
 #ifndef TESTS_PHANTOM_SIM_SIM_H
 #define TESTS_PHANTOM_SIM_SIM_H
 
-#include "phantom/seat/seat.h"
+#include "products/phantom/seat/seat.h"
 #include "tests/phantom/sim/disk.h"
 
 enum { SIM_TICK_MS = 10, SIM_SLOTS = 64, SIM_SHARDS_MAX = 64 };

@@ -2,14 +2,14 @@
    --wrap=channel_close --wrap=space_serial --wrap=space_status --wrap=seal_status --wrap=space_find --wrap=space_reached
    --wrap=space_upkeep --wrap=space_upkeep_cancel --wrap=bucket_release */
 /* Both ends of the control socket, joined in memory: the feed's reader, and the requests about a space. */
-#include "sinks/buckets/seal.h"
+#include "products/storage/buckets/seal.h"
 #include "tests/support/host_says.h"
 
 #include "net/channel/channel.h"
 #include "services/host/control/client.h"
 #include "services/host/control/feed.h"
 #include "services/host/control/reply.h"
-#include "services/host/control/space_requests.h"
+#include "products/storage/remote/space_requests.h"
 #include "services/host/host.h"
 
 static struct host host;

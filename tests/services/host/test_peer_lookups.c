@@ -17,7 +17,7 @@
 #include "services/host/p2p/dht.h"
 #include "services/host/p2p/pipes.h"
 #include "services/host/p2p/routes.h"
-#include "sinks/gateway/find.h"
+#include "sinks/transfer/find.h"
 #include "tests/services/stubs.h"
 
 static const uint8_t wanted[32] = {7};

@@ -1,7 +1,7 @@
 /* link: --wrap=statvfs */
 /* The store of proofs on disk: what it reads back, crashes, damage, a full disk and pruning.  The one in
  * memory: its limits. */
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
 #include "tests/support/scratch.h"

@@ -2,8 +2,8 @@
 
 #include "log/hash.h"
 #include "roles/committee/queries.h"
-#include "services/coordinator/accounts.h"
-#include "services/coordinator/parameters.h"
+#include "products/network/coordinator/accounts.h"
+#include "products/network/coordinator/parameters.h"
 #include "statemachine/clock.h"
 #include "statemachine/engine.h"
 

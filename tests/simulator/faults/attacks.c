@@ -5,7 +5,7 @@
 #include "net/rpc/carrier.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
-#include "services/coordinator/coordinator.h"
+#include "products/network/coordinator/coordinator.h"
 #include "statemachine/checkpoint.h"
 #include "tests/simulator/platform/chain.h"
 

@@ -3,7 +3,7 @@
 
 #include "log/fallback_message.h"
 #include "roles/dsdn.h"
-#include "services/coordinator/coordinator.h"
+#include "products/network/coordinator/coordinator.h"
 #include "sinks/fallback/witness.h"
 #include "tests/simulator/platform/private.h"
 

@@ -3,7 +3,7 @@
 
 #include "client/wallet/hosts.h"
 #include "roles/dsdn.h"
-#include "services/coordinator/coordinator.h"
+#include "products/network/coordinator/coordinator.h"
 #include "tests/simulator/platform/private.h"
 
 #define POWER       (10000000 * TOKEN) /* as in `dsdn-host create` */

@@ -4,7 +4,7 @@
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/duty/queries.h"
-#include "services/coordinator/profiles.h"
+#include "products/network/coordinator/profiles.h"
 #include "tests/simulator/platform/harsh.h"
 #include "tests/simulator/platform/private.h"
 

@@ -1,6 +1,6 @@
 /* storm.c: a ledger under faults (docs/contributing/simulator.md#a-ledger). */
 #include "log/reading_key.h"
-#include "services/ledger/ledger.h"
+#include "products/ledger/service/ledger.h"
 #include "tests/simulator/ledger/payers.h"
 #include "tests/simulator/platform/private.h"
 #include "tests/simulator/scenario.h"

@@ -1,9 +1,9 @@
 #include "tests/simulator/platform/buckets.h"
 
-#include "client/buckets/space.h"
-#include "client/folders/folders.h"
+#include "products/storage/client/buckets/space.h"
+#include "products/storage/client/folders/folders.h"
 #include "roles/storage/queries.h"
-#include "sinks/buckets/needs.h"
+#include "products/storage/buckets/needs.h"
 #include "tests/simulator/platform/private.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "tests/simulator/platform/private.h"
 
 #include "log/sign.h"
-#include "sinks/files/hash_thread.h"
+#include "products/storage/files/hash_thread.h"
 
 #include <sodium.h>
 

@@ -2,7 +2,7 @@
 #ifndef DSDN_TESTS_SIMULATOR_PLATFORM_HOSTING_H
 #define DSDN_TESTS_SIMULATOR_PLATFORM_HOSTING_H
 
-#include "sinks/service/request.h"
+#include "products/compute/service/request.h"
 
 /* NULL: no node answers. */
 extern struct service_status (*hosting_answer)(enum service_request kind);

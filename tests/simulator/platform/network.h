@@ -3,11 +3,11 @@
 #define DSDN_TESTS_SIMULATOR_PLATFORM_NETWORK_H
 
 #include "client/dsdn.h"
-#include "services/coordinator/service.h"
-#include "services/gateway/gateway.h"
+#include "products/network/coordinator/service.h"
+#include "products/network/gateway/gateway.h"
 #include "services/host/host.h"
-#include "services/node/node.h"
-#include "services/validator/validator.h"
+#include "products/network/node/node.h"
+#include "products/network/validator/validator.h"
 #include "tests/simulator/platform/simulator.h"
 
 #define TOKEN        UINT64_C(100000000)

@@ -1,11 +1,11 @@
 #include "tests/simulator/platform/s3.h"
 
-#include "client/buckets/space.h"
+#include "products/storage/client/buckets/space.h"
 #include "log/key_file.h"
 #include "net/clock.h"
-#include "services/host/s3_directory.h"
-#include "sinks/files/format.h"
-#include "sinks/s3/sigv4.h"
+#include "products/storage/remote/s3_directory.h"
+#include "products/storage/files/format/format.h"
+#include "products/storage/formats/s3/sigv4.h"
 #include "tests/simulator/platform/private.h"
 
 #include <stdio.h>

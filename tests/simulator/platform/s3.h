@@ -3,7 +3,7 @@
 #define DSDN_TESTS_SIMULATOR_PLATFORM_S3_H
 
 #include "log/source.h"
-#include "services/s3/daemon.h"
+#include "products/storage/s3/daemon.h"
 #include "tests/simulator/platform/network.h"
 
 struct s3_gateway {

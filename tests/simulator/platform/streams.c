@@ -5,7 +5,7 @@
  *
  * Bytes arrive in order, and are late rather than lost while their direction is cut.  There is no TLS: the
  * listener learns the caller's key, and a listener with another key than the dialled one refuses. */
-#include "services/ledger/ledger_link.h"
+#include "products/ledger/service/ledger_link.h"
 #include "tests/simulator/platform/private.h"
 
 enum { SILENT_TICKS = 6, PING_TICKS = 2 }; /* as in the real link */

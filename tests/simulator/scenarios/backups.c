@@ -2,14 +2,14 @@
  * operator's key. */
 #include "tests/simulator/scenario.h"
 
-#include "client/backup/costs.h"
-#include "client/buckets/bucket_lock.h"
-#include "client/buckets/bucket_recover.h"
-#include "client/buckets/chunk_list.h"
+#include "products/storage/client/backup/costs.h"
+#include "products/storage/client/buckets/bucket_lock.h"
+#include "products/storage/client/buckets/bucket_recover.h"
+#include "products/storage/client/buckets/chunk_list.h"
 #include "client/operator/operator.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
-#include "sinks/buckets/stream.h"
+#include "products/storage/buckets/stream.h"
 #include "sinks/transfer/search.h"
 #include "tests/simulator/platform/buckets.h"
 

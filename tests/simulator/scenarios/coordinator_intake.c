@@ -4,7 +4,7 @@
 #include "log/key_file.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
-#include "services/coordinator/sample.h"
+#include "products/network/coordinator/sample.h"
 #include "services/host/faucet_work.h"
 
 #define FREE_GAS     "gas_price_min=0"

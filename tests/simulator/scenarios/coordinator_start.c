@@ -2,7 +2,7 @@
 #include "tests/simulator/scenarios/desk.h"
 
 #include "roles/dsdn.h"
-#include "services/coordinator/entries.h"
+#include "products/network/coordinator/entries.h"
 
 #include <stdlib.h>
 

@@ -8,7 +8,7 @@
 #ifndef DSDN_TESTS_SIMULATOR_SCENARIOS_DESK_H
 #define DSDN_TESTS_SIMULATOR_SCENARIOS_DESK_H
 
-#include "services/coordinator/genesis.h"
+#include "products/network/coordinator/genesis.h"
 #include "tests/simulator/scenario.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * like the latter. */
 #include "tests/simulator/scenario.h"
 
-#include "services/node/private.h"
+#include "products/network/node/private.h"
 
 static const struct reads *reads_of_node(void)
 {

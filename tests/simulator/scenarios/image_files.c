@@ -2,9 +2,9 @@
  */
 #include "tests/simulator/scenario.h"
 
-#include "client/catalog/publish.h"
-#include "client/deploy/service/keep.h"
-#include "client/deploy/service/owned.h"
+#include "products/compute/client/catalog/publish.h"
+#include "products/compute/client/deploy/service/keep.h"
+#include "products/compute/client/deploy/service/owned.h"
 #include "log/io.h"
 #include "log/key_file.h"
 #include "roles/storage/chunk.h"

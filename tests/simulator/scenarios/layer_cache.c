@@ -2,9 +2,9 @@
  * damage. */
 #include "tests/simulator/scenario.h"
 
-#include "client/work/layers.h"
-#include "services/node/layers.h"
-#include "services/node/private.h"
+#include "products/compute/client/work/layers.h"
+#include "products/compute/node/layers.h"
+#include "products/network/node/private.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -5,7 +5,7 @@
 #include "client/operator/survey.h"
 #include "roles/duties/handover.h"
 #include "roles/storage/copies.h"
-#include "services/node/procedures.h"
+#include "products/storage/node/procedures.h"
 #include "tests/simulator/platform/sickness.h"
 
 enum { SEEN_MAX = 16, CODED_BYTES = 1100000 /* a smaller file is copied into each piece */ };

@@ -2,8 +2,8 @@
 #include "tests/simulator/scenario.h"
 
 #include "roles/storage/queries.h"
-#include "sinks/files/exposure.h"
-#include "sinks/files/versions.h"
+#include "sinks/transfer/exposure.h"
+#include "products/storage/files/versions.h"
 
 #include <stdio.h>
 

@@ -17,7 +17,7 @@
 #include "services/host/p2p/config.h"
 #include "services/host/p2p/dht.h"
 #include "services/host/p2p/lan_child.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "services/host/p2p/reach.h"
 
 #define BIT(n) (1u << (n))

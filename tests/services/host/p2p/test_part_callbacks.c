@@ -14,7 +14,7 @@
 #include "tests/services/stubs.h"
 #include "adapters/p2p/guests.h"
 #include "adapters/p2p/heights.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "adapters/p2p/discovery.h"
 
 static struct chain chain;

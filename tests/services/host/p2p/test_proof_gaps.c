@@ -18,7 +18,7 @@
 #include "services/host/follower.h"
 #include "services/host/p2p/day_keeper.h"
 #include "services/host/p2p/history.h"
-#include "services/host/p2p/proof_files.h"
+#include "adapters/days/proof_files.h"
 #include "services/host/p2p/proof_gaps.h"
 
 #include <fcntl.h>
