@@ -82,6 +82,6 @@ def faults_of_folders() -> Iterator[str]:
         if not folder.endswith("/") or not Path(folder).is_dir():
             yield f"{FOLDERS}: there is no folder {folder}"
         yield from (f"{FOLDERS}: there is no script {name}" for name in names if not any(Path("tests").glob(f"*/{name}")))
-    for build_file in sorted(Path().glob("*/CMakeLists.txt")):
+    for build_file in sorted([*Path().glob("*/CMakeLists.txt"), *Path().glob("products/*/CMakeLists.txt")]):
         if build_file.parent.name != "tests" and not table.get(f"{build_file.parent}/"):
             yield f"{FOLDERS}: no script belongs to {build_file.parent}/"

@@ -100,8 +100,9 @@ static uint32_t all_known(const char *path, const char *call)
 
 static void all_translated(void **state)
 {
-    static const char *const patterns[] = {DSDN_SOURCE_DIR "/apps/dsdn/*.c", DSDN_SOURCE_DIR "/client/*.c", DSDN_SOURCE_DIR "/client/[cdmow]*/*.c",
-                                           DSDN_SOURCE_DIR "/client/[bf][ui]*/*.c", DSDN_SOURCE_DIR "/products/compute/client/deploy/*/*.c",
+    static const char *const patterns[] = {DSDN_SOURCE_DIR "/apps/dsdn/*.c", DSDN_SOURCE_DIR "/client/*.c", DSDN_SOURCE_DIR "/client/[dmow]*/*.c",
+                                           DSDN_SOURCE_DIR "/products/storage/client/[bf][ui]*/*.c", DSDN_SOURCE_DIR "/products/compute/client/[cdw]*/*.c",
+                                           DSDN_SOURCE_DIR "/products/compute/client/deploy/*/*.c",
                                            DSDN_SOURCE_DIR "/views/[cnr]*/report*.c", DSDN_SOURCE_DIR "/views/tiers/report.c"};
     (void)state;
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 SOURCE, PROGRAMS = (Path(argument).resolve() for argument in sys.argv[1:])
-FOLDERS = "adapters", "apps", "audit", "client", "packaging", "services", "sinks", "views"
+FOLDERS = "adapters", "apps", "client", "packaging", "products", "services", "sinks", "views"
 NAMES = sorted(page.stem for page in (SOURCE / "docs/man").glob("dsdn*.1") if (PROGRAMS / page.stem).exists())
 QUOTED = re.compile(rf"(`|: )({'|'.join(NAMES)}) ([^`\";,()\\]*)")
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*")

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Calls between the folders of audit/ run one way: a folder calls none of a later row (products/audit/README.md).
+# Calls between the folders of the audit run one way: a folder calls none of a later row (products/audit/README.md).
 # usage: check_audit_calls.sh OBJECT...      the objects of the library dsdn_audit
 set -euo pipefail
 rows='decide
@@ -24,7 +24,7 @@ LC_ALL=C nm --print-file-name --extern-only "$@" | awk -v rows="$rows" '
         if ($(NF - 1) == "U") calls[file " " $NF] = 1; else home[$NF] = file
     }
     END {
-        for (folder in unknown) { print "audit/" folder " has no row"; failed = 1 }
+        for (folder in unknown) { print "products/audit/" folder " has no row"; failed = 1 }
         for (call in calls) {
             split(call, part, " ")
             if (!(part[2] in home)) continue

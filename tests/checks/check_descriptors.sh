@@ -5,5 +5,5 @@ set -euo pipefail
 cd "$1"
 calls='(->|\.)((fields|columns)\(\)|(decode|encode|added|embedded|admits)\()|(reducers?(\[.*\])?|desc|invariants?(\[.*\])?)(->|\.)(prepare|restore|holds)\('
 status=0
-grep -rnE --include='*.c' --exclude=hooks.c "$calls" apps audit client log roles services sinks statemachine verifier views || status=$?
+grep -rnE --include='*.c' --exclude=hooks.c "$calls" apps client log products/{audit,compute,ledger,network,storage} roles services sinks statemachine views || status=$?
 [ $status = 1 ] || { echo "call dsdn_event_fields, dsdn_table_columns or their neighbours instead"; exit 1; }

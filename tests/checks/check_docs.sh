@@ -13,7 +13,7 @@ set -uo pipefail
 export LC_ALL=C
 cd "${1:-$(dirname "$0")/../..}" || exit 2
 
-folders=(adapters apps audit bench client cmake docs examples guest log net packaging replay-fixtures roles scripts services sinks statemachine tests views)
+folders=(adapters apps bench client cmake docs examples log net packaging products replay-fixtures roles scripts services sinks statemachine tests views)
 mapfile -t pages < <(find ./*.md "${folders[@]}" -name '*.md' -not -path '*/node_modules/*' -not -path 'docs/id/*' | sed 's|^\./||' | sort)
 failed=0
 fail() {
@@ -85,7 +85,7 @@ done < <(grep -noE "$pattern" "${pages[@]}" | grep -v '^CHANGELOG\.md:')
 while IFS=: read -r page line name; do
     name=${name//\`/}
     [[ -e ${page%/*}/$name || -e $name ]] || fail "$page:$line: $name does not exist in ${page%/*}/"
-done < <(find audit client services sinks views -name README.md -exec grep -HnoE '`[a-z0-9_/]+\.(c|h|def)`' {} +)
+done < <(find client products services sinks views -name README.md -exec grep -HnoE '`[a-z0-9_/]+\.(c|h|def)`' {} +)
 
 # tests/released keeps files of earlier releases as they were.
 while IFS=: read -r file line path; do

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The terminal belongs to the programs: no object of client/, views/ or sinks/ uses standard input or output, or asks
-# whether there is a terminal.  And no library needs a symbol that only apps/ defines.
+# The terminal belongs to the programs: no object of the client, the views, the sinks or the formats uses standard input or output,
+# or asks whether there is a terminal.  And no library needs a symbol that only apps/ defines.
 # usage: check_library_symbols.sh BUILD_DIRECTORY
 set -euo pipefail
 cd "$1"
@@ -12,7 +12,8 @@ exceptions=(
     libdsdn_views_core.a:records.c.o # escapes control characters if its stream is a terminal
 )
 
-nm --print-file-name --undefined-only --quiet {client,views,sinks}/lib*.a |
+nm --print-file-name --undefined-only --quiet {client,views,sinks,sinks/wasm,products/ledger/module,products/{storage,compute}/client}/lib*.a \
+    products/storage/libdsdn_{jwt,patterns,storage}.a products/compute/libdsdn_{compute,handler,workload}.a |
     awk -v terminal="^($terminal)\$" -v exceptions="${exceptions[*]}" '
     BEGIN { split(exceptions, list, " "); for (i in list) uses[list[i]] = 0 }
     $3 ~ terminal {
@@ -26,7 +27,7 @@ nm --print-file-name --undefined-only --quiet {client,views,sinks}/lib*.a |
     }'
 
 mapfile -t programs < <(find apps -name '*.o' ! -name lazy_stubs.c.o) # those stand for the functions of system libraries
-mapfile -t libraries < <(find . -maxdepth 2 -name 'lib*.a' ! -path './apps/*' ! -path './tests/*' ! -path './bench/*')
+mapfile -t libraries < <(find . -maxdepth 4 -name 'lib*.a' ! -path './apps/*' ! -path './tests/*' ! -path './bench/*')
 nm --print-file-name --extern-only --quiet "${programs[@]}" "${libraries[@]}" | awk '
     /^apps\//  { if ($2 != "U") of_program[$3] = 1; next }
     $2 == "U"  { needed[$3] = $1; next }

@@ -29,7 +29,8 @@ ends 0 env CC=false scripts/packages default
 says install asked
 
 # What is installed counts, whatever apt offers.
-cat "$root"/{.,net,adapters,services,sinks,sinks/sandbox,client,views}/CMakeLists.txt | grep -oP 'REQUIRED .*?\K[\w-]+>=[\d.]+' | sort -u >required
+cat "$root"/{.,net,adapters,services,sinks,sinks/sandbox,client,views,products/{network,{storage,compute}{,/client}}}/CMakeLists.txt |
+    grep -oP 'REQUIRED .*?\K[\w-]+>=[\d.]+' | sort -u >required
 says libcurl required
 while read -r requirement; do
     module=${requirement%>=*} version=${requirement#*>=}

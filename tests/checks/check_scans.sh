@@ -4,9 +4,10 @@
 # usage: check_scans.sh SOURCE_DIRECTORY
 set -euo pipefail
 cd "$1"
-only_with_log='^client/(operator/(certify|committee|node|retire)|work/(draw|job|work_cleanup|workloads))\.c$'
+only_with_log='client/(operator/(certify|committee|node|retire)|work/(draw|job|work_cleanup|workloads))\.c$'
 # shellcheck disable=SC2016 # an awk program
-find client sdks/c apps/dsdn sinks/{buckets,files,gateway,handler} services/{gateway,s3} services/host/{bucket_,payer,rent_}* -name '*.c' |
+find client sdks/c apps/dsdn sinks/transfer/{exposure,find}.c products/network/gateway products/compute/{client,gateway,handler} \
+    products/storage/{buckets,client,files,gateway,s3,remote/{bucket_,payer,rent_}*} -name '*.c' |
     grep -Ev "$only_with_log" | xargs awk '
     /^\{/ { declared = 0 }
     /dsdn_(table_whole|table_need_range|objects_with|chunks_with)|light_try_table|remote_chunks_with_packs/ { declared = 1 }

@@ -3,7 +3,7 @@
 # usage: check_unique_symbols.sh BUILD_DIRECTORY
 set -euo pipefail
 cd "$1"
-nm --print-file-name --extern-only --defined-only --quiet ./*/lib*.a | awk '
+nm --print-file-name --extern-only --defined-only --quiet ./{*,sinks/wasm,products/*,products/*/*}/lib*.a | awk '
     $2 ~ /^[BDRT]$/ {
         sub(/:[0-9a-f]*$/, "", $1)
         if ($3 in first) { print $3 " is defined in " first[$3] " and in " $1; failed = 1 }

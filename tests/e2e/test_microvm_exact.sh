@@ -1,6 +1,6 @@
 #!/bin/bash
 # Exact runs of two probes give one output and one instruction count, and without the spinner they do not.
-# DSDN_TEST_RUNS is the number of runs.  Use 1000 on a busy machine before changing QEMU's options or guest/machine*.c.
+# DSDN_TEST_RUNS is the number of runs.  Use 1000 on a busy machine before changing QEMU's options or products/compute/guest/machine*.c.
 # shellcheck source=tests/e2e/microvm.sh
 . "$(dirname "$0")/microvm.sh"
 prepare_machine "$1"
