@@ -1,7 +1,7 @@
 /* ticket.h: one word that holds everything needed to join a network (docs/formats/peers.md).  It contains no secret, and whoever
  * uses it trusts the person who gave it to them.  No I/O. */
-#ifndef DSDN_ADAPTERS_P2P_TICKET_H
-#define DSDN_ADAPTERS_P2P_TICKET_H
+#ifndef DSDN_ADAPTERS_TICKETS_TICKET_H
+#define DSDN_ADAPTERS_TICKETS_TICKET_H
 
 #include "adapters/p2p/frame.h"
 #include "adapters/tickets/word.h"

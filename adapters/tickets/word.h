@@ -1,7 +1,7 @@
 /* word.h: bytes as one word that people copy: a prefix, then version, length, content and checksum in base32.  Tickets and adoption
  * codes are such words (docs/formats/peers.md).  No I/O. */
-#ifndef DSDN_ADAPTERS_P2P_WORD_H
-#define DSDN_ADAPTERS_P2P_WORD_H
+#ifndef DSDN_ADAPTERS_TICKETS_WORD_H
+#define DSDN_ADAPTERS_TICKETS_WORD_H
 
 #include "log/base.h"
 #include "log/error.h"

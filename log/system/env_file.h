@@ -1,7 +1,7 @@
 /* env_file.h: a file of NAME=value lines, as other tools read them: comments after #, `export` before a name,
  * values in single or double quotes. */
-#ifndef DSDN_LOG_TEXT_ENV_FILE_H
-#define DSDN_LOG_TEXT_ENV_FILE_H
+#ifndef DSDN_LOG_SYSTEM_ENV_FILE_H
+#define DSDN_LOG_SYSTEM_ENV_FILE_H
 
 #include "log/lines.h"
 

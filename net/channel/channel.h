@@ -2,8 +2,8 @@
  *
  * nng has threads of its own, but they call nothing of ours, so a channel is used from one thread and is polled.  A
  * channel that listens never waits to send or receive. */
-#ifndef DSDN_NET_CHANNEL_H
-#define DSDN_NET_CHANNEL_H
+#ifndef DSDN_NET_CHANNEL_CHANNEL_H
+#define DSDN_NET_CHANNEL_CHANNEL_H
 
 #include "log/json.h"
 

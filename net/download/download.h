@@ -6,8 +6,8 @@
  *
  * The end of a response is not the end of the file: a range may be short, and a response without a length looks the same whether it
  * is complete or broken.  So a file ends only at the length that the caller expects or the server states. */
-#ifndef DSDN_NET_DOWNLOAD_H
-#define DSDN_NET_DOWNLOAD_H
+#ifndef DSDN_NET_DOWNLOAD_DOWNLOAD_H
+#define DSDN_NET_DOWNLOAD_DOWNLOAD_H
 
 #include "log/base.h"
 #include "log/error.h"

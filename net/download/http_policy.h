@@ -7,8 +7,8 @@
  * A proxy's rate limit may look like any other failure.  So a cluster of BUSY verdicts counts as a limit, on
  * trial: if a few slowdowns bring no clean run of responses, the server is merely unreliable, and gets full
  * speed again.  Nothing here does I/O or reads a clock. */
-#ifndef DSDN_NET_HTTP_POLICY_H
-#define DSDN_NET_HTTP_POLICY_H
+#ifndef DSDN_NET_DOWNLOAD_HTTP_POLICY_H
+#define DSDN_NET_DOWNLOAD_HTTP_POLICY_H
 
 #include "net/http.h"
 #include "net/download/http_rate.h"

@@ -6,8 +6,8 @@
  * and one that was lifted is forgotten within minutes.
  *
  * Times are monotonic milliseconds.  A zeroed struct is a server that has refused nothing. */
-#ifndef DSDN_NET_HTTP_RATE_H
-#define DSDN_NET_HTTP_RATE_H
+#ifndef DSDN_NET_DOWNLOAD_HTTP_RATE_H
+#define DSDN_NET_DOWNLOAD_HTTP_RATE_H
 
 #include "log/base.h"
 

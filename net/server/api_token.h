@@ -3,8 +3,8 @@
  * A file has one token a line, and may have comments.  A server accepts all of them, and a command sends the
  * first.  The server keeps only their hashes, and compares a caller's with every one, so its time depends on
  * neither the tokens nor their lengths.  No message quotes a line of the file. */
-#ifndef DSDN_NET_API_TOKEN_H
-#define DSDN_NET_API_TOKEN_H
+#ifndef DSDN_NET_SERVER_API_TOKEN_H
+#define DSDN_NET_SERVER_API_TOKEN_H
 
 #include "log/error.h"
 

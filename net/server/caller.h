@@ -10,8 +10,8 @@
  * A daemon cannot look into the processes of root, nor into any from a sandbox.  Then root and the caller's
  * user must not listen in the caller's control group, as they do in that of a proxy's service.
  * Prometheus listens, but relays nothing, and is known by its user, its service or its program. */
-#ifndef DSDN_NET_CALLER_H
-#define DSDN_NET_CALLER_H
+#ifndef DSDN_NET_SERVER_CALLER_H
+#define DSDN_NET_SERVER_CALLER_H
 
 /* `fd` is an accepted TCP socket.  False also if the kernel does not tell. */
 bool caller_is_direct(int fd);

@@ -1,6 +1,6 @@
 /* certificate.h: the certificate chain and key of an HTTPS server, from PEM files that may be renewed while it runs. */
-#ifndef DSDN_NET_CERTIFICATE_H
-#define DSDN_NET_CERTIFICATE_H
+#ifndef DSDN_NET_SERVER_CERTIFICATE_H
+#define DSDN_NET_SERVER_CERTIFICATE_H
 
 #include "log/error.h"
 

@@ -1,6 +1,6 @@
 /* error_meaning.h: lets a server add to each of its errors what the code means, in English and Indonesian. */
-#ifndef DSDN_NET_ERROR_MEANING_H
-#define DSDN_NET_ERROR_MEANING_H
+#ifndef DSDN_NET_SERVER_ERROR_MEANING_H
+#define DSDN_NET_SERVER_ERROR_MEANING_H
 
 struct dsdn_server;
 

@@ -9,8 +9,8 @@
  *
  * When PATH has segment_bytes it replaces PATH.old.  No function reports an error: after one, the history starts again empty, and its
  * earlier IDs are unknown.  The files are synced only at opening and closing. */
-#ifndef DSDN_NET_EVENT_HISTORY_H
-#define DSDN_NET_EVENT_HISTORY_H
+#ifndef DSDN_NET_SERVER_EVENT_HISTORY_H
+#define DSDN_NET_SERVER_EVENT_HISTORY_H
 
 #include "log/io.h"
 #include "log/json.h"

@@ -10,8 +10,8 @@
  *
  * A listener that is more than behind_max behind is cut off; browsers reconnect by themselves.  All listeners share one buffer of at most
  * twice that size.  A silent feed sends a comment every 15 seconds, so that proxies keep the connection open. */
-#ifndef DSDN_NET_EVENTS_H
-#define DSDN_NET_EVENTS_H
+#ifndef DSDN_NET_SERVER_EVENTS_H
+#define DSDN_NET_SERVER_EVENTS_H
 
 #include "net/server/server.h"
 

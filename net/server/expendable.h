@@ -1,6 +1,6 @@
 /* expendable.h: keeps clients that have not authenticated from using up the connections of a server (server.h). */
-#ifndef DSDN_NET_EXPENDABLE_H
-#define DSDN_NET_EXPENDABLE_H
+#ifndef DSDN_NET_SERVER_EXPENDABLE_H
+#define DSDN_NET_SERVER_EXPENDABLE_H
 
 #include "net/server/server.h"
 

@@ -1,6 +1,6 @@
 /* forwarded.h: the client's address as a reverse proxy reports it. */
-#ifndef DSDN_NET_FORWARDED_H
-#define DSDN_NET_FORWARDED_H
+#ifndef DSDN_NET_SERVER_FORWARDED_H
+#define DSDN_NET_SERVER_FORWARDED_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* head.h: the head of an HTTP request, as the client sent it. */
-#ifndef DSDN_NET_HEAD_H
-#define DSDN_NET_HEAD_H
+#ifndef DSDN_NET_SERVER_HEAD_H
+#define DSDN_NET_SERVER_HEAD_H
 
 #include <stddef.h>
 

@@ -1,6 +1,6 @@
 /* private.h: inside of the server: its connections and requests.  For this folder only. */
-#ifndef DSDN_NET_PRIVATE_H
-#define DSDN_NET_PRIVATE_H
+#ifndef DSDN_NET_SERVER_PRIVATE_H
+#define DSDN_NET_SERVER_PRIVATE_H
 
 #include "net/server/error_meaning.h"
 #include "net/server/certificate.h"

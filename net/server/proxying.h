@@ -1,6 +1,6 @@
 /* proxying.h: what a reverse proxy needs from the server (server.h). */
-#ifndef DSDN_NET_PROXYING_H
-#define DSDN_NET_PROXYING_H
+#ifndef DSDN_NET_SERVER_PROXYING_H
+#define DSDN_NET_SERVER_PROXYING_H
 
 #include "net/server/server.h"
 

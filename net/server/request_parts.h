@@ -1,7 +1,7 @@
 /* request_parts.h: more that a handler can do with the query and the body of its request
  * (net/server/server.h). */
-#ifndef DSDN_NET_REQUEST_PARTS_H
-#define DSDN_NET_REQUEST_PARTS_H
+#ifndef DSDN_NET_SERVER_REQUEST_PARTS_H
+#define DSDN_NET_SERVER_REQUEST_PARTS_H
 
 #include "net/server/server.h"
 

@@ -24,8 +24,8 @@
  * cut off.  When no more connections fit, the one that has been idle for longest makes room.
  *
  * Over libmicrohttpd: its epoll descriptor and its next deadline are watched by the loop. */
-#ifndef DSDN_NET_SERVER_H
-#define DSDN_NET_SERVER_H
+#ifndef DSDN_NET_SERVER_SERVER_H
+#define DSDN_NET_SERVER_SERVER_H
 
 #include "log/json.h"
 #include "net/server/head.h"

@@ -2,8 +2,8 @@
  *
  * Over libwslay.  Pings are answered, and sent to a client that says nothing for 20 seconds; one that says
  * nothing for a minute is gone.  Nothing is read from a client while 1024 messages are queued for it. */
-#ifndef DSDN_NET_SOCKET_H
-#define DSDN_NET_SOCKET_H
+#ifndef DSDN_NET_SERVER_SOCKET_H
+#define DSDN_NET_SERVER_SOCKET_H
 
 #include "net/server/server.h"
 

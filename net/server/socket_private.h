@@ -1,6 +1,6 @@
 /* socket_private.h: what the server does with its WebSockets.  For this folder only. */
-#ifndef DSDN_NET_SOCKET_PRIVATE_H
-#define DSDN_NET_SOCKET_PRIVATE_H
+#ifndef DSDN_NET_SERVER_SOCKET_PRIVATE_H
+#define DSDN_NET_SERVER_SOCKET_PRIVATE_H
 
 #include "net/server/socket.h"
 

@@ -1,6 +1,6 @@
 /* node_stats.h: what an operator's nodes were paid in a month, beside what they cost (`dsdn node stats`). */
-#ifndef DSDN_VIEWS_NODE_STATS_H
-#define DSDN_VIEWS_NODE_STATS_H
+#ifndef DSDN_VIEWS_CLIENT_NODE_STATS_H
+#define DSDN_VIEWS_CLIENT_NODE_STATS_H
 
 #include "statemachine/engine.h"
 #include "views/amounts.h"

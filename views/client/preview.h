@@ -1,6 +1,6 @@
 /* preview.h: what a wallet command is about to cause.  Amounts are base units. */
-#ifndef DSDN_VIEWS_PREVIEW_H
-#define DSDN_VIEWS_PREVIEW_H
+#ifndef DSDN_VIEWS_CLIENT_PREVIEW_H
+#define DSDN_VIEWS_CLIENT_PREVIEW_H
 
 #include "views/amounts.h"
 

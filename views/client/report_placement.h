@@ -1,6 +1,6 @@
 /* report_placement.h: report_placement (report.h) for chunks of several objects. */
-#ifndef DSDN_VIEWS_REPORT_PLACEMENT_H
-#define DSDN_VIEWS_REPORT_PLACEMENT_H
+#ifndef DSDN_VIEWS_CLIENT_REPORT_PLACEMENT_H
+#define DSDN_VIEWS_CLIENT_REPORT_PLACEMENT_H
 
 #include "views/reports/report.h"
 

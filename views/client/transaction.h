@@ -1,6 +1,6 @@
 /* transaction.h: a signed transaction, and what has become of it. */
-#ifndef DSDN_VIEWS_TRANSACTION_H
-#define DSDN_VIEWS_TRANSACTION_H
+#ifndef DSDN_VIEWS_CLIENT_TRANSACTION_H
+#define DSDN_VIEWS_CLIENT_TRANSACTION_H
 
 #include "log/batch.h"
 #include "log/source.h"

@@ -1,6 +1,6 @@
 /* wallet.h: the text of the wallet's queries.  Each also adds its facts to r->json, and is about the account r->user. */
-#ifndef DSDN_VIEWS_WALLET_H
-#define DSDN_VIEWS_WALLET_H
+#ifndef DSDN_VIEWS_CLIENT_WALLET_H
+#define DSDN_VIEWS_CLIENT_WALLET_H
 
 #include "views/reports/account.h"
 #include "views/address.h"

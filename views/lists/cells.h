@@ -1,6 +1,6 @@
 /* cells.h: makes the cells of a record (records.h). */
-#ifndef DSDN_VIEWS_CELLS_H
-#define DSDN_VIEWS_CELLS_H
+#ifndef DSDN_VIEWS_LISTS_CELLS_H
+#define DSDN_VIEWS_LISTS_CELLS_H
 
 #include "statemachine/row_json.h"
 

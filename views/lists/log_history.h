@@ -4,8 +4,8 @@
  * Every event gets a row, with its outcome.  The movements are the engine's: those of deadlines and
  * migrations count, and those of a rule that was undone do not.  With the balances at the start, they add up
  * to every balance of the state.  Rows are handed on one by one, so memory does not grow with the log. */
-#ifndef DSDN_VIEWS_LOG_HISTORY_H
-#define DSDN_VIEWS_LOG_HISTORY_H
+#ifndef DSDN_VIEWS_LISTS_LOG_HISTORY_H
+#define DSDN_VIEWS_LISTS_LOG_HISTORY_H
 
 #include "views/events.h"
 #include "views/movements.h"

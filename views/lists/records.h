@@ -8,8 +8,8 @@
  * TEXT columns.  64-bit columns have no declared type: a number is an INTEGER
  * where SQLite can hold it, and decimal text above 2^63 - 1.  Such text does not sort as a number, and a sum
  * of integers can overflow, so each quantity is repeated after the last field in a REAL column NAME_real. */
-#ifndef DSDN_VIEWS_RECORDS_H
-#define DSDN_VIEWS_RECORDS_H
+#ifndef DSDN_VIEWS_LISTS_RECORDS_H
+#define DSDN_VIEWS_LISTS_RECORDS_H
 
 #include "views/output.h"
 

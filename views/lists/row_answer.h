@@ -3,8 +3,8 @@
  * A server answers with this code, and `dsdn-replay answer` repeats a signed answer with it.  So the answer
  * follows from the request's target and the state, and from nothing else.  A change to it can make an honest
  * signer's old answer look false, and then needs a new version of docs/formats/answer.md. */
-#ifndef DSDN_VIEWS_ROW_ANSWER_H
-#define DSDN_VIEWS_ROW_ANSWER_H
+#ifndef DSDN_VIEWS_LISTS_ROW_ANSWER_H
+#define DSDN_VIEWS_LISTS_ROW_ANSWER_H
 
 #include "log/json.h"
 #include "statemachine/engine.h"

@@ -4,8 +4,8 @@
  * An order is an index or the key.  A row's position in it is a string of bytes, and a selection is the
  * positions between two such strings.  An i64 in a key has its negative numbers last, so a range over it can
  * need two spans. */
-#ifndef DSDN_VIEWS_SELECTION_H
-#define DSDN_VIEWS_SELECTION_H
+#ifndef DSDN_VIEWS_LISTS_SELECTION_H
+#define DSDN_VIEWS_LISTS_SELECTION_H
 
 #include "statemachine/table.h"
 

@@ -1,7 +1,7 @@
 /* view.h: what follows from the tables of a network, as lists: `query --view NAME`.  A view is a name,
  * typed columns and a function that gives rows; every output format works through records.h. */
-#ifndef DSDN_VIEWS_VIEW_H
-#define DSDN_VIEWS_VIEW_H
+#ifndef DSDN_VIEWS_LISTS_VIEW_H
+#define DSDN_VIEWS_LISTS_VIEW_H
 
 #include "views/lists/records.h"
 #include "statemachine/state.h"

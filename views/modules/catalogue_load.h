@@ -1,7 +1,7 @@
 /* catalogue_load.h: loads a user's catalogue from a module (statemachine/module.h).  That runs the module's code, so the path must
  * come from the user, never from a log. */
-#ifndef DSDN_VIEWS_CATALOGUE_LOAD_H
-#define DSDN_VIEWS_CATALOGUE_LOAD_H
+#ifndef DSDN_VIEWS_MODULES_CATALOGUE_LOAD_H
+#define DSDN_VIEWS_MODULES_CATALOGUE_LOAD_H
 
 #include "views/catalogues.h"
 

@@ -1,7 +1,7 @@
 /* catalogue_names.h: a native ledger may be older than a built-in event or table, and use its name.  Then the
  * built-in one gets a second name, such as DsdnAtomic.  Logs and roots have only numbers. */
-#ifndef DSDN_VIEWS_CATALOGUE_NAMES_H
-#define DSDN_VIEWS_CATALOGUE_NAMES_H
+#ifndef DSDN_VIEWS_MODULES_CATALOGUE_NAMES_H
+#define DSDN_VIEWS_MODULES_CATALOGUE_NAMES_H
 
 #include "statemachine/ledger.h"
 

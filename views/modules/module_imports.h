@@ -2,8 +2,8 @@
  * runs.
  *
  * This finds honest mistakes.  Native code can always reach a clock without importing it. */
-#ifndef DSDN_VIEWS_MODULE_IMPORTS_H
-#define DSDN_VIEWS_MODULE_IMPORTS_H
+#ifndef DSDN_VIEWS_MODULES_MODULE_IMPORTS_H
+#define DSDN_VIEWS_MODULES_MODULE_IMPORTS_H
 
 #include "log/codec.h"
 #include "log/error.h"

@@ -1,6 +1,6 @@
 /* native_identity.h: the identity of a native module's rules (docs/formats/ledger-rules.md). */
-#ifndef DSDN_VIEWS_NATIVE_IDENTITY_H
-#define DSDN_VIEWS_NATIVE_IDENTITY_H
+#ifndef DSDN_VIEWS_MODULES_NATIVE_IDENTITY_H
+#define DSDN_VIEWS_MODULES_NATIVE_IDENTITY_H
 
 #include "log/base.h"
 

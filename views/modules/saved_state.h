@@ -3,8 +3,8 @@
  * It is if its state records that module's rules, or if the file `module` of its log directory has the
  * module's hash (statemachine/follow_module.h).  Any other checkpoint is passed over if the log can be
  * replayed instead, and otherwise used with a warning.  Built-in catalogues have no module, and use all. */
-#ifndef DSDN_VIEWS_SAVED_STATE_H
-#define DSDN_VIEWS_SAVED_STATE_H
+#ifndef DSDN_VIEWS_MODULES_SAVED_STATE_H
+#define DSDN_VIEWS_MODULES_SAVED_STATE_H
 
 #include "statemachine/checkpoint.h"
 

@@ -3,8 +3,8 @@
  * A host makes its own record, and gives it to clients and to the other hosts.  Status, margins, metrics,
  * the dashboard and `dsdn-host` all judge a host by it.  For a program that makes none, it is derived from
  * the reason code. */
-#ifndef DSDN_VIEWS_ABILITIES_H
-#define DSDN_VIEWS_ABILITIES_H
+#ifndef DSDN_VIEWS_NETWORK_ABILITIES_H
+#define DSDN_VIEWS_NETWORK_ABILITIES_H
 
 #include "log/json.h"
 #include "roles/duties/margin.h"

@@ -1,6 +1,6 @@
 /* chain_calls.h: questions about stake and standing that programs ask by name (roles/registry/queries.h). */
-#ifndef DSDN_VIEWS_CHAIN_CALLS_H
-#define DSDN_VIEWS_CHAIN_CALLS_H
+#ifndef DSDN_VIEWS_NETWORK_CHAIN_CALLS_H
+#define DSDN_VIEWS_NETWORK_CHAIN_CALLS_H
 
 #include "log/json.h"
 #include "roles/tables.h"

@@ -1,6 +1,6 @@
 /* committee.h: the committee's epoch, and the status and stake of its members, for GET /committee and `dsdn committee`. */
-#ifndef DSDN_VIEWS_COMMITTEE_H
-#define DSDN_VIEWS_COMMITTEE_H
+#ifndef DSDN_VIEWS_NETWORK_COMMITTEE_H
+#define DSDN_VIEWS_NETWORK_COMMITTEE_H
 
 #include "views/reports/report.h"
 

@@ -1,6 +1,6 @@
 /* margins.h: a network's margins (roles/duties/margin.h) as JSON, metrics and text. */
-#ifndef DSDN_VIEWS_MARGINS_H
-#define DSDN_VIEWS_MARGINS_H
+#ifndef DSDN_VIEWS_NETWORK_MARGINS_H
+#define DSDN_VIEWS_NETWORK_MARGINS_H
 
 #include "roles/duties/margin.h"
 #include "views/reports/report.h"

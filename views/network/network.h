@@ -4,8 +4,8 @@
  *     network_view_read(&v, member, document);  or  network_member_set(member, ...); for each one that is expected
  *     network_view_total(&v, state, &error);
  *     report_network(report, &v); */
-#ifndef DSDN_VIEWS_NETWORK_H
-#define DSDN_VIEWS_NETWORK_H
+#ifndef DSDN_VIEWS_NETWORK_NETWORK_H
+#define DSDN_VIEWS_NETWORK_NETWORK_H
 
 #include "views/network/abilities.h"
 #include "views/network/margins.h"

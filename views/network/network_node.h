@@ -1,6 +1,6 @@
 /* network_node.h: what the log alone says about a node's place in the network. */
-#ifndef DSDN_VIEWS_NETWORK_NODE_H
-#define DSDN_VIEWS_NETWORK_NODE_H
+#ifndef DSDN_VIEWS_NETWORK_NETWORK_NODE_H
+#define DSDN_VIEWS_NETWORK_NETWORK_NODE_H
 
 #include "roles/tables.h"
 

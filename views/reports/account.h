@@ -3,8 +3,8 @@
  * The account_write functions add members to an open JSON object, for `dsdn --json` and the HTTP routes alike
  * (docs/reference/json.md).  Amounts are decimal strings of base units, and times are numbers or null.  An unknown account has zeros
  * and empty lists. */
-#ifndef DSDN_VIEWS_ACCOUNT_H
-#define DSDN_VIEWS_ACCOUNT_H
+#ifndef DSDN_VIEWS_REPORTS_ACCOUNT_H
+#define DSDN_VIEWS_REPORTS_ACCOUNT_H
 
 #include "log/json.h"
 #include "roles/delegation/queries.h"

@@ -1,7 +1,7 @@
 /* consent.h: a ledger's approvers and their pending decisions (statemachine/approvers.h), for people and as
  * JSON.  Nothing here names a ledger's catalogue, events or rows. */
-#ifndef DSDN_VIEWS_CONSENT_H
-#define DSDN_VIEWS_CONSENT_H
+#ifndef DSDN_VIEWS_REPORTS_CONSENT_H
+#define DSDN_VIEWS_REPORTS_CONSENT_H
 
 #include "log/json.h"
 #include "statemachine/approvers.h"

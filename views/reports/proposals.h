@@ -1,6 +1,6 @@
 /* proposals.h: proposals and governed events as text and as JSON.  Titles and reasons are other users' text. */
-#ifndef DSDN_VIEWS_PROPOSALS_H
-#define DSDN_VIEWS_PROPOSALS_H
+#ifndef DSDN_VIEWS_REPORTS_PROPOSALS_H
+#define DSDN_VIEWS_REPORTS_PROPOSALS_H
 
 #include "log/json.h"
 #include "roles/governance/queries.h"

@@ -1,6 +1,6 @@
 /* report.h: what the text reports for users share: the language, dates, durations and untrusted names. */
-#ifndef DSDN_VIEWS_REPORT_H
-#define DSDN_VIEWS_REPORT_H
+#ifndef DSDN_VIEWS_REPORTS_REPORT_H
+#define DSDN_VIEWS_REPORTS_REPORT_H
 
 #include "log/json.h"
 #include "log/text/plural.h"

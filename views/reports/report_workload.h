@@ -1,6 +1,6 @@
 /* report_workload.h: what reports say about the run of an image. */
-#ifndef DSDN_VIEWS_REPORT_WORKLOAD_H
-#define DSDN_VIEWS_REPORT_WORKLOAD_H
+#ifndef DSDN_VIEWS_REPORTS_REPORT_WORKLOAD_H
+#define DSDN_VIEWS_REPORTS_REPORT_WORKLOAD_H
 
 #include "views/reports/report.h"
 

@@ -1,7 +1,7 @@
 /* rewards.h: what nodes earned (roles/receipts/rewards.h), as programs tell it: in words and as JSON.  Amounts are base units; in
  * JSON they are strings, because JavaScript rounds. */
-#ifndef DSDN_VIEWS_REWARDS_H
-#define DSDN_VIEWS_REWARDS_H
+#ifndef DSDN_VIEWS_REPORTS_REWARDS_H
+#define DSDN_VIEWS_REPORTS_REWARDS_H
 
 #include "views/words/reasons.h"
 #include "log/json.h"

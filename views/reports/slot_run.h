@@ -3,8 +3,8 @@
  * Its buyer pays for the hours of the contract, so no node bills the run, and no coordinator signs a receipt
  * for it.  Its receipt is a copy of what the log says about it instead.  That needs no signature, because it
  * is checked by making it again from the state. */
-#ifndef DSDN_VIEWS_SLOT_RUN_H
-#define DSDN_VIEWS_SLOT_RUN_H
+#ifndef DSDN_VIEWS_REPORTS_SLOT_RUN_H
+#define DSDN_VIEWS_REPORTS_SLOT_RUN_H
 
 #include "views/reports/report.h"
 

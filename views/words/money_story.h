@@ -3,8 +3,8 @@
  * here.
  *
  * Each line stands in English and Indonesian.  Pure functions of the state and a time (ms). */
-#ifndef DSDN_VIEWS_MONEY_STORY_H
-#define DSDN_VIEWS_MONEY_STORY_H
+#ifndef DSDN_VIEWS_WORDS_MONEY_STORY_H
+#define DSDN_VIEWS_WORDS_MONEY_STORY_H
 
 #include "log/json.h"
 #include "roles/chain/queries.h"

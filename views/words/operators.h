@@ -2,8 +2,8 @@
  *
  * An entry is a parameter, `op:` and a key in base64url.  While gate_pilot is 1 only listed keys register
  * nodes, and while market_listed is 1 only they trade.  The network always recommends them for services. */
-#ifndef DSDN_VIEWS_OPERATORS_H
-#define DSDN_VIEWS_OPERATORS_H
+#ifndef DSDN_VIEWS_WORDS_OPERATORS_H
+#define DSDN_VIEWS_WORDS_OPERATORS_H
 
 #include "log/genesis.h"
 #include "statemachine/catalogue.h"

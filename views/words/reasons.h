@@ -1,6 +1,6 @@
 /* reasons.h: why an event does not count, and what to do: in English and Indonesian. */
-#ifndef DSDN_VIEWS_REASONS_H
-#define DSDN_VIEWS_REASONS_H
+#ifndef DSDN_VIEWS_WORDS_REASONS_H
+#define DSDN_VIEWS_WORDS_REASONS_H
 
 #include "statemachine/catalogue.h"
 

@@ -1,7 +1,7 @@
 /* story.h: what happened to a row, for people: what it was, who did it when, and which columns became what.
  */
-#ifndef DSDN_VIEWS_STORY_H
-#define DSDN_VIEWS_STORY_H
+#ifndef DSDN_VIEWS_WORDS_STORY_H
+#define DSDN_VIEWS_WORDS_STORY_H
 
 #include "views/events.h"
 

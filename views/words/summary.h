@@ -1,6 +1,6 @@
 /* summary.h: one plain sentence for each event, such as "Sent 5 NUSA to dsdn1…".  The wording is in summaries.def. */
-#ifndef DSDN_VIEWS_SUMMARY_H
-#define DSDN_VIEWS_SUMMARY_H
+#ifndef DSDN_VIEWS_WORDS_SUMMARY_H
+#define DSDN_VIEWS_WORDS_SUMMARY_H
 
 #include "statemachine/catalogue.h"
 #include "views/event.h"

@@ -1,7 +1,7 @@
 /* why_money.h: what `why` says in words about rows of money: receipts, what nodes earned, leases
  * (views/words/money_story.h) and the supply.  For other tables nothing. */
-#ifndef DSDN_VIEWS_WHY_MONEY_H
-#define DSDN_VIEWS_WHY_MONEY_H
+#ifndef DSDN_VIEWS_WORDS_WHY_MONEY_H
+#define DSDN_VIEWS_WORDS_WHY_MONEY_H
 
 #include "views/words/money_story.h"
 #include "statemachine/engine.h"

@@ -7,8 +7,8 @@
  * the square, so the same subtree roots are inner nodes of the row trees, and the commitment can be proved
  * against the data root (commitment_proof.h). Source: celestiaorg/go-square inclusion/commitment.go,
  * blob_share_commitment_rules.go; ADR-013 of celestia-app. */
-#ifndef DSDN_ADAPTERS_CELESTIA_COMMITMENT_H
-#define DSDN_ADAPTERS_CELESTIA_COMMITMENT_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_COMMITMENT_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_COMMITMENT_H
 
 #include "adapters/celestia/verify/nmt.h"
 #include "adapters/celestia/verify/share.h"

@@ -24,8 +24,8 @@
  *   - or, when no row contains it, the two rows between which it falls (one, before the first row or behind
  *     the k-th);
  * and no other row: there is one form. */
-#ifndef DSDN_ADAPTERS_CELESTIA_DAH_H
-#define DSDN_ADAPTERS_CELESTIA_DAH_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_DAH_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_DAH_H
 
 #include "adapters/celestia/verify/nmt.h"
 

@@ -9,8 +9,8 @@
  *     COMMIT       its votes fit the set one to one, every signature verifies, more than two thirds of the
  *                  power voted for the block
  * They say that these validators signed this header.  That these are Celestia's validators is light.h. */
-#ifndef DSDN_ADAPTERS_CELESTIA_HEADER_H
-#define DSDN_ADAPTERS_CELESTIA_HEADER_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_HEADER_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_HEADER_H
 
 #include "adapters/celestia/verify/dah.h"
 #include "log/sign.h"

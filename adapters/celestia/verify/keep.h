@@ -1,7 +1,7 @@
 /* keep.h: a height of the primary as an archive keeps it (docs/formats/archive.md): its proof, in as many
  * sections as it needs, then the certificates that were posted there. */
-#ifndef DSDN_ADAPTERS_CELESTIA_KEEP_H
-#define DSDN_ADAPTERS_CELESTIA_KEEP_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_KEEP_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_KEEP_H
 
 #include "log/archive.h"
 #include "log/da.h"

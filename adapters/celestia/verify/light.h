@@ -11,8 +11,8 @@
  *
  * Time is what the caller passes as `now`; no clock is read and nothing is fetched here.  The driver below
  * says which height it needs next and is given headers; it never holds more than one. */
-#ifndef DSDN_ADAPTERS_CELESTIA_LIGHT_H
-#define DSDN_ADAPTERS_CELESTIA_LIGHT_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_LIGHT_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_LIGHT_H
 
 #include "adapters/celestia/verify/header.h"
 

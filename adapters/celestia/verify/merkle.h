@@ -5,8 +5,8 @@
  *
  * Share commitments, data roots, header hashes and validator hashes are roots of such trees.  Nothing here
  * allocates; items are hashed in groups of 64 through the four-lane kernels of log/hash.h. */
-#ifndef DSDN_ADAPTERS_CELESTIA_MERKLE_H
-#define DSDN_ADAPTERS_CELESTIA_MERKLE_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_MERKLE_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_MERKLE_H
 
 #include "log/base.h"
 #include "log/error.h"

@@ -4,8 +4,8 @@
  *     1  28 bytes   id; version 0 needs 18 zero bytes first, which leaves 10 free ones
  *
  * Namespaces are ordered as byte strings.  Rules: celestiaorg/go-square share/namespace.go and consts.go. */
-#ifndef DSDN_ADAPTERS_CELESTIA_NAMESPACE_H
-#define DSDN_ADAPTERS_CELESTIA_NAMESPACE_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_NAMESPACE_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_NAMESPACE_H
 
 #include "log/base.h"
 #include "log/error.h"

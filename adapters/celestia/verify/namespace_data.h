@@ -4,8 +4,8 @@
  * in its root) contains the namespace, top to bottom: the shares with a proof that they are all, or a proof
  * of absence.  Against the row roots of a header that is trusted, the answer can neither leave a share out
  * nor invent one.  blob.GetAll has no such proof; never conclude anything from its silence. */
-#ifndef DSDN_ADAPTERS_CELESTIA_NAMESPACE_DATA_H
-#define DSDN_ADAPTERS_CELESTIA_NAMESPACE_DATA_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_NAMESPACE_DATA_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_NAMESPACE_DATA_H
 
 #include "adapters/celestia/verify/nmt.h"
 #include "adapters/celestia/verify/share.h"

@@ -13,8 +13,8 @@
  * Every row and column of an extended square of 2k x 2k shares has such a tree over 2k leaves, a power of
  * two. Source: celestiaorg/nmt hasher.go, proof.go, docs/spec/nmt.md; stricter where it is loose: the tree
  * size is fixed at 2k and every node of a proof must be used. */
-#ifndef DSDN_ADAPTERS_CELESTIA_NMT_H
-#define DSDN_ADAPTERS_CELESTIA_NMT_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_NMT_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_NMT_H
 
 #include "adapters/celestia/verify/namespace.h"
 #include "adapters/celestia/verify/share.h"

@@ -7,8 +7,8 @@
  *
  * Verification has two parts.  A proof is checked against its own header, which needs no other height and can be done
  * on any thread.  An audit takes the headers, lowest to highest, and says which of them follow from the trusted one. */
-#ifndef DSDN_ADAPTERS_CELESTIA_PROOF_H
-#define DSDN_ADAPTERS_CELESTIA_PROOF_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_PROOF_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_PROOF_H
 
 #include "adapters/celestia/verify/light.h"
 #include "adapters/celestia/verify/namespace_data.h"

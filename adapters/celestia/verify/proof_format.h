@@ -18,8 +18,8 @@
  *         signature, 64 bytes.  Addresses follow from the keys.
  * Row:    u16 start | u16 end | u8 number of nodes | u8 1 for absence | nodes, 90 bytes each | (end - start)
  *         shares of 512 bytes, or for absence the leaf, 90 bytes */
-#ifndef DSDN_ADAPTERS_CELESTIA_PROOF_FORMAT_H
-#define DSDN_ADAPTERS_CELESTIA_PROOF_FORMAT_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_PROOF_FORMAT_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_PROOF_FORMAT_H
 
 #include "adapters/celestia/verify/proof.h"
 

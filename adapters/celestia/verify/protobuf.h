@@ -4,8 +4,8 @@
  * string left out.  The writer fills a buffer of the caller and remembers when it was too small, so that only
  * the end needs a check.  Reading is strict where it matters to us: lengths are bounded by the input, varints
  * by ten bytes. */
-#ifndef DSDN_ADAPTERS_CELESTIA_PROTOBUF_H
-#define DSDN_ADAPTERS_CELESTIA_PROTOBUF_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_PROTOBUF_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_PROTOBUF_H
 
 #include "log/base.h"
 

@@ -10,8 +10,8 @@
  * starts a sequence of length 0 and is zero behind it is padding.
  * Source: celestiaorg/go-square share/share_builder.go, split_sparse_shares.go, padding.go.
  * The shares of transactions (namespaces ..01, ..04, ..05) have another layout and are not read here. */
-#ifndef DSDN_ADAPTERS_CELESTIA_SHARE_H
-#define DSDN_ADAPTERS_CELESTIA_SHARE_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_SHARE_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_SHARE_H
 
 #include "adapters/celestia/verify/namespace.h"
 

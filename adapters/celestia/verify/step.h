@@ -2,8 +2,8 @@
  *
  * A step is one encoded light block: header, commit and validator set (dsdn_light_block_encode).  Between peers it travels beside
  * the proof of its own height, and the proof itself has no steps. */
-#ifndef DSDN_ADAPTERS_CELESTIA_STEP_H
-#define DSDN_ADAPTERS_CELESTIA_STEP_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_STEP_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_STEP_H
 
 #include "adapters/celestia/verify/proof.h"
 

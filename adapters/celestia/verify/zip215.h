@@ -7,8 +7,8 @@
  * signature that all of Celestia accepts and that rule refuses.  So DSDN's rule is tried first - it is what
  * honest signatures pass, and it is quicker - and this one decides the rest: one odd vote among a hundred
  * must not make a real header look forged. */
-#ifndef DSDN_ADAPTERS_CELESTIA_ZIP215_H
-#define DSDN_ADAPTERS_CELESTIA_ZIP215_H
+#ifndef DSDN_ADAPTERS_CELESTIA_VERIFY_ZIP215_H
+#define DSDN_ADAPTERS_CELESTIA_VERIFY_ZIP215_H
 
 #include "log/base.h"
 #include "log/sign.h"

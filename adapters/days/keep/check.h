@@ -1,7 +1,7 @@
 /* check.h: verifies the file of a day in small slices, and writes its table (store.h).  It does not use the
  * store after day_check_new, so the slices may run on any thread. */
-#ifndef DSDN_ADAPTERS_DAYS_CHECK_H
-#define DSDN_ADAPTERS_DAYS_CHECK_H
+#ifndef DSDN_ADAPTERS_DAYS_KEEP_CHECK_H
+#define DSDN_ADAPTERS_DAYS_KEEP_CHECK_H
 
 #include "adapters/days/store.h"
 #include "log/genesis.h"

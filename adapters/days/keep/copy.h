@@ -1,8 +1,8 @@
 /* copy.h: heights from a copy of the history: a folder of days, its URL, a ledger's URL, a recording or an
  * export.  They are not verified.  A job reads a slice at a time, so the caller never waits for a disk or a
  * server. */
-#ifndef DSDN_ADAPTERS_DAYS_COPY_H
-#define DSDN_ADAPTERS_DAYS_COPY_H
+#ifndef DSDN_ADAPTERS_DAYS_KEEP_COPY_H
+#define DSDN_ADAPTERS_DAYS_KEEP_COPY_H
 
 #include "log/da.h"
 #include "log/error.h"

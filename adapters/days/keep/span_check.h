@@ -2,8 +2,8 @@
  *
  * They go through the checks of an audit (adapters/celestia/verify/proof.h), and must link to a trusted
  * header at or after their end.  Their steps must also be close enough for a peer to find them. */
-#ifndef DSDN_ADAPTERS_DAYS_SPAN_CHECK_H
-#define DSDN_ADAPTERS_DAYS_SPAN_CHECK_H
+#ifndef DSDN_ADAPTERS_DAYS_KEEP_SPAN_CHECK_H
+#define DSDN_ADAPTERS_DAYS_KEEP_SPAN_CHECK_H
 
 #include "adapters/p2p/proof_store.h"
 

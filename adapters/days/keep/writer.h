@@ -4,8 +4,8 @@
  *         days_writer_put(w, &error);                on any thread: everything that waits for the disk
  *
  * The two must not run at the same time.  After a failure the writer starts again from what the folder holds. */
-#ifndef DSDN_ADAPTERS_DAYS_WRITER_H
-#define DSDN_ADAPTERS_DAYS_WRITER_H
+#ifndef DSDN_ADAPTERS_DAYS_KEEP_WRITER_H
+#define DSDN_ADAPTERS_DAYS_KEEP_WRITER_H
 
 #include "adapters/days/read/index.h"
 #include "adapters/p2p/proof_store.h"

@@ -1,6 +1,6 @@
 /* index.h: the index of a folder of days (docs/formats/days.md).  It names dates, never paths. */
-#ifndef DSDN_ADAPTERS_DAYS_INDEX_H
-#define DSDN_ADAPTERS_DAYS_INDEX_H
+#ifndef DSDN_ADAPTERS_DAYS_READ_INDEX_H
+#define DSDN_ADAPTERS_DAYS_READ_INDEX_H
 
 #include "log/io.h"
 #include "log/source.h"

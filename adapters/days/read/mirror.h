@@ -1,7 +1,7 @@
 /* mirror.h: the one reader of a folder of days, on a disk or a web server, for audits and daemons alike
  * (docs/formats/days.md).  Its calls wait for the disk or the server. */
-#ifndef DSDN_ADAPTERS_DAYS_MIRROR_H
-#define DSDN_ADAPTERS_DAYS_MIRROR_H
+#ifndef DSDN_ADAPTERS_DAYS_READ_MIRROR_H
+#define DSDN_ADAPTERS_DAYS_READ_MIRROR_H
 
 #include "adapters/days/read/index.h"
 #include "log/genesis.h"

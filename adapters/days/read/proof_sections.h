@@ -3,8 +3,8 @@
  *
  * A recording or a day has proofs with their steps inside.  An export has "kept" proofs, each behind its
  * step.  Either may continue in further sections with the same key.  Only checksums are checked. */
-#ifndef DSDN_ADAPTERS_DAYS_PROOF_SECTIONS_H
-#define DSDN_ADAPTERS_DAYS_PROOF_SECTIONS_H
+#ifndef DSDN_ADAPTERS_DAYS_READ_PROOF_SECTIONS_H
+#define DSDN_ADAPTERS_DAYS_READ_PROOF_SECTIONS_H
 
 #include "log/archive.h"
 

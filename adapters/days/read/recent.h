@@ -1,7 +1,7 @@
 /* recent.h: what a ledger's sequencer serves beside its days, so that an audit reaches its newest batch
  * (docs/formats/days.md, "Heights after the last day"), and the reader of it.  Nothing is verified here. */
-#ifndef DSDN_ADAPTERS_DAYS_RECENT_H
-#define DSDN_ADAPTERS_DAYS_RECENT_H
+#ifndef DSDN_ADAPTERS_DAYS_READ_RECENT_H
+#define DSDN_ADAPTERS_DAYS_READ_RECENT_H
 
 #include "adapters/days/read/mirror.h"
 

@@ -1,6 +1,6 @@
 /* remove_tree.h: removal of a directory with everything in it. */
-#ifndef DSDN_LOG_STORE_REMOVE_TREE_H
-#define DSDN_LOG_STORE_REMOVE_TREE_H
+#ifndef DSDN_LOG_STORE_SYSTEM_REMOVE_TREE_H
+#define DSDN_LOG_STORE_SYSTEM_REMOVE_TREE_H
 
 #include "log/error.h"
 

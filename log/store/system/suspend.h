@@ -3,8 +3,8 @@
  * What it has in memory is still true only if no other writer came meanwhile.  Every writer opens the lock
  * file, which inotify reports.  It does not see other hosts of a network file system, so the times of the
  * last segment and the durable record are compared too.  Only for a log on dsdn_io_system. */
-#ifndef DSDN_LOG_STORE_SUSPEND_H
-#define DSDN_LOG_STORE_SUSPEND_H
+#ifndef DSDN_LOG_STORE_SYSTEM_SUSPEND_H
+#define DSDN_LOG_STORE_SYSTEM_SUSPEND_H
 
 #include "log/store.h"
 

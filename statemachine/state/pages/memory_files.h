@@ -1,6 +1,6 @@
 /* memory_files.h: the part of memory.c that keeps arrays in files. */
-#ifndef DSDN_STATEMACHINE_STATE_MEMORY_FILES_H
-#define DSDN_STATEMACHINE_STATE_MEMORY_FILES_H
+#ifndef DSDN_STATEMACHINE_STATE_PAGES_MEMORY_FILES_H
+#define DSDN_STATEMACHINE_STATE_PAGES_MEMORY_FILES_H
 
 #include "statemachine/state_dir.h"
 

@@ -1,6 +1,6 @@
 /* peers.h: an auditor's links to the peers of a network.  It has a random key, listens on no port and stores nothing. */
-#ifndef DSDN_AUDIT_HEIGHTS_PEERS_H
-#define DSDN_AUDIT_HEIGHTS_PEERS_H
+#ifndef DSDN_AUDIT_HEIGHTS_PEERS_PEERS_H
+#define DSDN_AUDIT_HEIGHTS_PEERS_PEERS_H
 
 #include "products/audit/derive/celestia.h"
 #include "services/host/p2p/config.h"

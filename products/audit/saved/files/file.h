@@ -8,8 +8,8 @@
  *   check/resume.c          the snapshot of an interrupted run
  *   parallel/unfinished.c   the ranges of an interrupted parallel audit, which need no state
  *   heights/bookmark.h      how far stored proofs have been read */
-#ifndef DSDN_AUDIT_SAVED_FILE_H
-#define DSDN_AUDIT_SAVED_FILE_H
+#ifndef DSDN_AUDIT_SAVED_FILES_FILE_H
+#define DSDN_AUDIT_SAVED_FILES_FILE_H
 
 #include "products/audit/saved/files/members.h"
 #include "log/io.h"

@@ -2,8 +2,8 @@
  *
  * Numbers are decimal strings, and bytes are in hex.  The readers return false if a member is missing or has
  * another form, or if memory runs out. */
-#ifndef DSDN_AUDIT_SAVED_MEMBERS_H
-#define DSDN_AUDIT_SAVED_MEMBERS_H
+#ifndef DSDN_AUDIT_SAVED_FILES_MEMBERS_H
+#define DSDN_AUDIT_SAVED_FILES_MEMBERS_H
 
 #include "log/json.h"
 #include "log/json_value.h"

@@ -4,8 +4,8 @@
  * Each comes from an audit that began at the genesis, and is named by its number of batches.  It may be taken
  * before its last batch is final, so it is used only if the log still has that batch.  The series is thinned
  * to a limit after each new one.  Any failure here costs only time. */
-#ifndef DSDN_AUDIT_SAVED_SERIES_H
-#define DSDN_AUDIT_SAVED_SERIES_H
+#ifndef DSDN_AUDIT_SAVED_FILES_SERIES_H
+#define DSDN_AUDIT_SAVED_FILES_SERIES_H
 
 #include "products/audit/saved/files/snapshot.h"
 

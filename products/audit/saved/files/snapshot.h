@@ -1,7 +1,7 @@
 /* snapshot.h: a range that a run has verified, as STEM.json, and the state after it, as STEM.checkpoint.  The
  * first names the root of the second, so a crash between the two is noticed. */
-#ifndef DSDN_AUDIT_SAVED_SNAPSHOT_H
-#define DSDN_AUDIT_SAVED_SNAPSHOT_H
+#ifndef DSDN_AUDIT_SAVED_FILES_SNAPSHOT_H
+#define DSDN_AUDIT_SAVED_FILES_SNAPSHOT_H
 
 #include "products/audit/derive/source.h"
 #include "products/audit/saved/range.h"

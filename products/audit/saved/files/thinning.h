@@ -1,7 +1,7 @@
 /* thinning.h: which snapshot of a series goes when there are too many.  The rest stay evenly spread over the
  * work. */
-#ifndef DSDN_AUDIT_SAVED_THINNING_H
-#define DSDN_AUDIT_SAVED_THINNING_H
+#ifndef DSDN_AUDIT_SAVED_FILES_THINNING_H
+#define DSDN_AUDIT_SAVED_FILES_THINNING_H
 
 #include <stddef.h>
 #include <stdint.h>
