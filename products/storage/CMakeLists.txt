@@ -7,7 +7,7 @@ target_link_libraries(dsdn_patterns PUBLIC dsdn_sinks)
 pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
-file(GLOB sources CONFIGURE_DEPENDS buckets/*.c files/*.c formats/*/*.c gateway/*.c)
+file(GLOB sources CONFIGURE_DEPENDS buckets/*.c files/*.c files/format/*.c formats/*/*.c gateway/*.c)
 list(FILTER sources EXCLUDE REGEX "/s3/jwt\\.c$")
 add_library(dsdn_storage STATIC ${sources})
 target_link_libraries(dsdn_storage PUBLIC dsdn_patterns dsdn_sinks

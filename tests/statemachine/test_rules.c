@@ -1,4 +1,4 @@
-/* link: dsdn_compute */
+/* link: dsdn_ledger_module */
 /* Ledgers that record their rules: upgrades, readers with other schemas, and modules that must be refused. */
 #include "products/ledger/module/ledger_module.h"
 #include "statemachine/checkpoint.h"

@@ -5,6 +5,7 @@
 
 #include "tests/support/placement_world.h"
 
+#include "products/storage/files/format/format.h"
 #include "roles/blocklist/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/storage/chunk.h"

@@ -1,6 +1,6 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=channel_dial --wrap=channel_send --wrap=channel_receive
    --wrap=channel_close --wrap=space_serial --wrap=space_status --wrap=seal_status --wrap=space_find --wrap=space_reached
-   --wrap=space_upkeep --wrap=space_upkeep_cancel --wrap=bucket_release */
+   --wrap=space_upkeep --wrap=space_upkeep_cancel --wrap=bucket_release dsdn_remote */
 /* Both ends of the control socket, joined in memory: the feed's reader, and the requests about a space. */
 #include "products/storage/buckets/seal.h"
 #include "tests/support/host_says.h"
