@@ -27,7 +27,7 @@ int snapshot_adopt(const struct range *chain, const struct rules *rules, const s
 int snapshot_restore(struct range *range, const struct rules *rules, const struct snapshot_files *files,
                      struct dsdn_source *log, struct dsdn_error *error);
 
-/* Only a range that defers, from a file of saved/file.h.  The caller frees it in any case. */
+/* Only a range that defers, from a file of saved/files/file.h.  The caller frees it in any case. */
 int range_load(struct range *range, const char *path, struct dsdn_error *error);
 
 #endif

@@ -80,7 +80,7 @@ void dsdn_vm_make_parents(char *path);
 /* The user that the program is, in its own eyes. */
 #define DSDN_VM_USER 1000
 
-/* dsdn_vm_filter forbids this process and all that come from it some system calls (filters/rules.c says which).  It returns 0, or -1
+/* dsdn_vm_filter forbids this process and all that come from it some system calls (sinks/sandbox/rules.c says which).  It returns 0, or -1
  * and errno. */
 int dsdn_vm_filter(bool socket_pairs);
 /* dsdn_vm_filter_image is the filter for the command of an image, which may use Unix and loopback sockets.  `memory_is_counted`: a cgroup
