@@ -194,6 +194,7 @@ static void link_cell(const struct link *l, uint32_t first, struct dsdn_wasm_cel
     case DSDN_WASM_table_get:
     case DSDN_WASM_table_set:
     case DSDN_WASM_table_fill: cell->a = to->tables[cell->a].at; break;
+    default: break;
     }
 }
 

@@ -92,6 +92,7 @@ static uint32_t span_of(struct wasm_machine *m, const struct dsdn_wasm_cell *cel
     case DSDN_WASM_store_write:
         *s = (struct span){m->at.bytes[DSDN_WASM_STORE] + to, memory + from, cnt, false};
         return from + cnt > room ? DSDN_WASM_TRAP_MEMORY : 0;
+    default: break;
     }
     to = sp[-4], from = sp[-3], cnt = sp[-2]; /* read */
     uint64_t len = m->at.len[cell->n], rest = from < len ? len - from : 0;
@@ -206,6 +207,7 @@ uint64_t *wasm_rare(struct wasm_machine *m, const struct dsdn_wasm_cell *cell, u
     }
     case DSDN_WASM_abort: end(m, DSDN_WASM_ABORTED, (uint32_t)sp[-1]); return sp - 1;
     case DSDN_WASM_exit: end(m, DSDN_WASM_RETURNED, (uint32_t)sp[-1]); return sp;
+    default: break;
     }
     return NULL;
 }

@@ -476,6 +476,7 @@ static bool translate(struct translation *t, const struct dsdn_wasm_cell *cell)
             if (cell->b || !load_from_sum(t, id)) unary(t, id, cell->b);
             return true;
         case TO_MEMORY: return store(t, id, cell->b), true;
+        default: break;
         }
     }
     switch (cell->op) {
@@ -515,6 +516,7 @@ static bool translate(struct translation *t, const struct dsdn_wasm_cell *cell)
     case DSDN_WASM_call:
     case DSDN_WASM_call_indirect: return call(t, cell), true;
     case DSDN_WASM_return: return leave_function(t, cell), false;
+    default: break;
     }
     leave_to_exact(t, cell);
     return cell->op != DSDN_WASM_unreachable && cell->op != DSDN_WASM_exit;

@@ -96,6 +96,7 @@ static bool judge_knows(uint16_t op)
 #define OP(number, name) case number:
 #include "roles/wasm/ops.def"
         return true;
+    default: break;
     }
     return false;
 }

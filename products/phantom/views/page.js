@@ -1,12 +1,12 @@
 // @ts-check
 // page.js: the dashboard's page for a Phantom log: anchors, seats, supply and links at any anchor.
 /**
- * @typedef {typeof import('../../views/dashboard/parts.js') & typeof import('../../views/dashboard/behind.js')} Kit
- * @typedef {import('../../views/dashboard/parts.js').Child} Child
+ * @typedef {typeof import('../../../views/dashboard/parts.js') & typeof import('../../../views/dashboard/behind.js')} Kit
+ * @typedef {import('../../../views/dashboard/parts.js').Child} Child
  * @typedef {Record<string, string>} Row  columns as in the tables.def files of products/phantom/rules; small integers are numbers
  * @typedef {{count: number, sums: Row, list: Row[]}} Table
  * @typedef {{first: number, sequence: number, time_ms: number, events: number, refused: number}} Point
- * @typedef {import('../../views/dashboard/parts.js').Place & {recent: Point[], tables: Record<string, Table>}} State
+ * @typedef {import('../../../views/dashboard/parts.js').Place & {recent: Point[], tables: Record<string, Table>}} State
  */
 
 export const title = 'Phantom';

@@ -75,10 +75,14 @@ fn operations() -> dsdn::Result<()> {
     assert_eq!(net.upload_file("x", OsStr::from_bytes(b"\xff")).send().unwrap_err().code, "USAGE");
     assert_eq!(net.download("a\0b").send().unwrap_err().code, "USAGE");
     assert_eq!(net.upload("x", &binary).deadline(Instant::now()).send().unwrap_err().code, "INTERRUPTED");
+    drop((net, workload));
+    block_on(asynchronous())?;
+
+    // Last, because a transaction of the interrupted upload could take the nonce of a later one.
+    let net = dsdn::connect().send()?;
     assert!(catch_unwind(AssertUnwindSafe(|| net.upload("y", &binary).progress(|_| panic!("in the callback")).send())).is_err());
     assert!(net.balance().send()? > 0);
-    drop((net, workload));
-    block_on(asynchronous())
+    Ok(())
 }
 
 async fn asynchronous() -> dsdn::Result<()> {

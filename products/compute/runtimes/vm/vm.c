@@ -60,6 +60,7 @@ static bool apparmor_restricts_namespaces(void)
 {
     char value = '0';
     int fd = open("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", O_RDONLY | O_CLOEXEC);
+    // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): programs start one at a time
     bool restricts = fd >= 0 && read(fd, &value, 1) == 1 && value == '1';
     close_fd(&fd);
     return restricts;
@@ -110,6 +111,7 @@ static int refuse(const struct dsdn_vm_word *word, struct dsdn_error *error)
 static bool receive_word(int talk, struct dsdn_vm_word *word)
 {
     ssize_t n;
+    // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): programs start one at a time
     do n = recv(talk, word, sizeof *word, MSG_WAITALL);
     while (n < 0 && errno == EINTR);
     return n == (ssize_t)sizeof *word;
