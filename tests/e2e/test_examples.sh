@@ -26,5 +26,25 @@ says "taken/public/index.html exists"
 ! dsdn init --template web 2>out || fail "the prefix of a name was taken"
 says "choose one of: web-app"
 
+# A ledger's secrets stay out of Git, also if the folder has a .gitignore already.
+for name in ledger:build ledger-rust:target; do
+    output=${name#*:} name=${name%:*}
+    mkdir "own-$name" && printf mine >"own-$name/.gitignore"
+    ends 0 dsdn init --template "$name" "own-$name"
+    [ "$(head -n 1 "own-$name/.gitignore")" = mine ] || fail "$name replaced a .gitignore"
+    mkdir "again-$name" && cp "own-$name/.gitignore" "again-$name"
+    ends 0 dsdn init --template "$name" "again-$name"
+    cmp {own,again}-"$name"/.gitignore || fail "$name added its lines twice"
+    can_run "what Git ignores" git || continue
+    for project in "$name" "own-$name"; do
+        succeeds git init -q "$project"
+        before=$(git -C "$project" status --porcelain -uall)
+        (cd "$project" && mkdir data audited "$output" &&
+            touch {sequencer,approver,host-reading}.key token{,.read,.write} api.token {data,audited,"$output"}/file v1.wasm sequencer.log)
+        [ "$(git -C "$project" status --porcelain -uall)" = "$before" ] || fail "Git would add: $(git -C "$project" status --porcelain)"
+        [[ $before == *stories/resale/story.txt* ]] || fail "Git ignores the story of $project"
+    done
+done
+
 DSDN_PORTS=$port_range TMPDIR=$work "$root/scripts/examples" --bin "$bin" static-site storage-only || failed=1
 exit $failed

@@ -33,10 +33,10 @@ file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${exampl
 list(FILTER template_files INCLUDE REGEX "(\\.(c|h|def|go|mod|py|html|mjs|csv|md|txt|yaml)|/input)$")
 file(GLOB rust_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/ledger-rust/*.toml ${examples}/ledger-rust/*/*.toml
      ${examples}/ledger-rust/dsdn-ledger/src/*.rs) # dsdn-ledger is a link to the crate, of which each project gets a copy
-foreach(name README.md index.html server.mjs ledger.mjs src/lib.rs stories/resale/story.txt)
+foreach(name .gitignore README.md index.html server.mjs ledger.mjs src/lib.rs stories/resale/story.txt)
   list(APPEND rust_files ledger-rust/${name})
 endforeach()
-list(APPEND template_files ${rust_files} render/README.md render/make-image.sh render/scene/main.pov)
+list(APPEND template_files ${rust_files} ledger/.gitignore render/README.md render/make-image.sh render/scene/main.pov)
 list(JOIN template_files , names)
 list(TRANSFORM template_files PREPEND ${examples}/)
 add_custom_command(OUTPUT template_files.c DEPENDS ${template_files} ${PROJECT_SOURCE_DIR}/cmake/templates.cmake

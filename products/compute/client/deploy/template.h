@@ -14,7 +14,8 @@ extern const struct template_file template_files[];
 
 typedef int template_file_fn(char *path, const char *text, struct dsdn_error *error);
 
-/* template_write creates a project in `dir`, and calls `created` for each of its files.  It replaces no file. */
+/* template_write creates a project in `dir`, and calls `created` for each of its files.  It replaces no file, but appends to a
+ * .gitignore. */
 int template_write(const char *name, const char *dir, template_file_fn *created, struct dsdn_error *error);
 
 #endif
