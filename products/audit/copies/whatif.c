@@ -68,14 +68,15 @@ static int replay(struct whatif *w, struct dsdn_error *error)
 
 static void put_verdict(const struct whatif *w, char *out, size_t cap)
 {
-    uint32_t tables = 0;
-    for (uint32_t i = DSDN_SYSTEM_TABLES; i < w->rows.table_cnt; i++) tables += w->rows.tables[i].has_key;
+    uint32_t tables = 0, system_tables = 0;
+    for (uint32_t i = 0; i < w->rows.table_cnt; i++) *(i < DSDN_SYSTEM_TABLES ? &system_tables : &tables) += w->rows.tables[i].has_key;
     unsigned long long left_out = w->without.left_out, changed = w->change_cnt;
     const char *without = !left_out ? "" : left_out == 1 ? "without this event" : "without these events";
     const char *with = !w->options->set.cnt ? "" : w->options->set.cnt == 1 ? "with this parameter" : "with these parameters";
     int len = snprintf(out, cap, "%s%s%s, %s a different outcome and %s different rows", without, *without && *with ? " and " : "", with,
                        left_out ? COUNTED(changed, "other event has", "other events have") : COUNTED(changed, "event has", "events have"),
                        COUNTED(tables, "table has", "tables have"));
+    if (system_tables) len += snprintf(out + len, cap - (size_t)len, ", besides %s", COUNTED(system_tables, "system table", "system tables"));
     if (w->stop.code)
         snprintf(out + len, cap - (size_t)len, "; batch %llu becomes invalid: %s",
                  (unsigned long long)session_next(&w->as_is.session), w->stop.message);

@@ -249,6 +249,9 @@ static void whatif_lists_the_other_events_that_change(void **state)
     succeeds(audit_whatif, ON("films", .without = {{"1.0.0"}, 1}));
     says("3.0.0 DeleteRequested: PRECONDITION:OBJECT_UNKNOWN, not OK\n");
     says("verdict: without this event, 1 other event has a different outcome and ");
+    says("\ntable head: ");
+    says("\ntable outcome_count: ");
+    says(" different rows, besides 2 system tables\n");
 }
 
 static void whatif_names_a_place_without_an_event(void **state)
