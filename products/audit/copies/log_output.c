@@ -188,7 +188,7 @@ int log_output_made(struct log_output *out, int rc, struct dsdn_error *error)
     progress_hide(&out->progress);
     rc = log_output_close(out, rc, false, error);
     if (!rc && !out->options->quiet)
-        fprintf(out->options->err, "%s: %s in %s, %llu bytes\n", out->path, COUNTED(out->events, "event", "events"),
+        fprintf(out->options->err, "%s: %s in %s, %llu bytes before compression\n", out->path, COUNTED(out->events, "event", "events"),
                 COUNTED(out->batches, "batch", "batches"), (unsigned long long)out->bytes);
     return rc;
 }

@@ -244,6 +244,7 @@ static void generate_needs_all_of_its_arguments(void **state)
     (void)state;
     all_fail(audit_generate, rows);
     notes("made: 25 events in 3 batches, ");
+    notes(" bytes before compression\n");
 }
 
 /* ---- checkpoints ---- */

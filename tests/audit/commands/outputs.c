@@ -752,7 +752,7 @@ static void each_option_of_generate_changes_the_log(void **state)
     }
     const char *remark = formatted("%s", last.err);
     succeeds(audit_replay, ON("varied", .json = true));
-    assert_non_null(strstr(remark, formatted(", %d bytes\n", (int)json_integer_value(member("bytes")))));
+    assert_non_null(strstr(remark, formatted(", %d bytes before compression\n", (int)json_integer_value(member("bytes")))));
 }
 
 static void a_log_directory_is_read_without_its_index(void **state)
