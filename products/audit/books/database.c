@@ -5,6 +5,7 @@
 
 #include "products/audit/books/decimals.h"
 #include "products/audit/tell/recheck.h"
+#include "products/audit/tell/written.h"
 #include "products/audit/check/run.h"
 #include "log/kind.h"
 #include "views/lists/cells.h"
@@ -225,6 +226,7 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
         if (!rc) rc = check_stop(f, error);
     }
     rc = close_file(f, rc, error);
+    if (!rc) written_note(f->options, outcome);
     if (rc && outcome)
         (void)fprintf(f->options->err, "dsdn-replay: the database was not written: %s\n", error->message);
     return rc;

@@ -9,6 +9,7 @@
 #include "products/audit/heights/days.h"
 #include "products/audit/tell/members.h"
 #include "products/audit/tell/recheck.h"
+#include "products/audit/tell/written.h"
 #include "views/output.h"
 #include "views/picture.h"
 
@@ -153,6 +154,7 @@ static int pack(struct capsule *c, struct dsdn_error *error)
     } else if (report_len && rc != DSDN_E_INTERRUPTED) {
         int written = write_page(c, report, report_len, error);
         if (written) rc = written;
+        if (!written) written_note(c->options, rc);
         if (!written && c->options->reading_key)
             (void)fputs("dsdn-replay: warning: a capsule is not encrypted; give it only to those who may read the ledger\n", c->options->err);
     }

@@ -10,6 +10,7 @@
 #include "products/audit/tell/preconfirmed_text.h"
 #include "products/audit/tell/recheck.h"
 #include "products/audit/tell/report_outages.h"
+#include "products/audit/tell/written.h"
 #include "products/audit/check/run.h"
 #include "products/audit/derive/votes.h"
 #include "products/audit/decide/invariants.h"
@@ -474,6 +475,8 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
             o->json ? output_write(&out, t->bytes, t->len, error) : page_write(&out, t->bytes, t->len, error);
         failed = output_close(&out, failed, error);
     }
+    if (!failed) written_note(o, rc);
+    if (failed && rc) (void)fprintf(o->err, "dsdn-replay: the report was not written: %s\n", error->message);
     dsdn_text_free(t);
     return failed;
 }

@@ -134,6 +134,24 @@ static void capsule_holds(const char *archive, const char *reported)
     says(reported);
 }
 
+static void the_file_of_a_failed_audit_is_mentioned(void **state)
+{
+    const struct {
+        command *function;
+        const char *format;
+    } rows[] = {{audit_report, NULL}, {audit_capsule, NULL}, {audit_export, "sqlite"}};
+    (void)state;
+    make_log("false", (struct flaws){.signature = 1 << 2});
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        fails(rows[i].function, SIGNED("false", .format = rows[i].format, .output = "result", .force = true), DSDN_E_SIGNATURE, "");
+        notes("wrote result, which says why the audit did not pass\n");
+        succeeds(rows[i].function, SIGNED("log", .format = rows[i].format, .output = "result", .force = true));
+        assert_null(strstr(last.err, "wrote"));
+    }
+    fails(audit_report, SIGNED("false", .output = "no/such"), DSDN_E_SIGNATURE, "");
+    notes("the report was not written: ");
+}
+
 static void a_capsule_has_the_archive_and_its_report(void **state)
 {
     const struct refused rows[] = {
@@ -826,6 +844,7 @@ int test_outputs(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_force_replaces_a_file),
         cmocka_unit_test(a_report_that_cannot_be_written_is_a_failure),
+        cmocka_unit_test(the_file_of_a_failed_audit_is_mentioned),
         cmocka_unit_test(a_capsule_has_the_archive_and_its_report),
         cmocka_unit_test(a_report_lists_each_outage_or_says_that_it_cannot),
         cmocka_unit_test(certified_batches_join_in_any_order_and_the_oldest_make_room),
