@@ -79,6 +79,19 @@ faulty broken remember event
 ends 0 fixture bless broken
 refuses 3 'line 7 of story.txt writes box 0; a rule depends on more' fixture check broken
 
+# ---- a change to a rejected event shows in no row, and is not blamed on its neighbour
+mkdir rejected
+printf '%s\n' 'title t' 'why w' 'protocol 8.0.0' 'level 1' 'keys ann ben' 'account ann 100t' batch ' bundle author=ann nonce=1' \
+    '  event Transfer {"to": "$ben", "amount": "5t", "max_fee": "1t"}' \
+    '  event Transfer gives=BALANCE_TOO_LOW {"to": "$ben", "amount": "500t", "max_fee": "1t"}' >rejected/story.txt
+ends 0 dsdn-replay fixture record rejected
+sed -i s/500t/600t/ rejected/story.txt
+ends 3 dsdn-replay fixture check rejected
+cat out err >said
+says 'the batch in line 7 of story.txt is not the recorded one' said
+says 'event Transfer in line 10 of story.txt may be the cause' said
+! file_has 'line 9 of story.txt' said || fail "an event that has not changed is named: $(cat said)"
+
 # ---- a JUnit file never outlives its run
 ends 0 fixture check bad/well --junit results.xml
 rules=none.so ends 2 fixture check bad/well --junit results.xml
