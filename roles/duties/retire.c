@@ -42,12 +42,28 @@ bool dsdn_retire_has_target(const struct dsdn_state *s, uint32_t chunk)
 
 bool dsdn_retire_collecting(const struct dsdn_state *s, uint32_t node)
 {
-    enum { SMALL_NODE = 256 }; /* replicas; adding up the rent of a larger one would cost more than the wait */
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
     if (n->status == DSDN_NODE_CLOSED || !dsdn_pot_settling(s, n->id, n->retiring_ms)) return false;
-    if (dsdn_pot_pending(s, n->id) || n->replica_cnt > SMALL_NODE) return true;
+    if (dsdn_pot_pending(s, n->id) || n->replica_cnt > DSDN_SMALL_NODE) return true; /* adding up its rent would cost more than the wait */
     uint64_t reward = dsdn_collection_of(s, n->id, dsdn_head(s)->time_ms).reward;
     return reward && reward >= (uint64_t)DSDN_SETTING(s, receipt_min);
+}
+
+bool dsdn_retire_moving(const struct dsdn_state *s, uint32_t node)
+{
+    enum { BY_NODE = 0 };
+    if (!dsdn_node_at(s, node)->replica_cnt) return false;
+    bool held_back = dsdn_retire_collecting(s, node);
+    struct dsdn_walk w;
+    dsdn_walk_begin(&w, &s->tables[dsdn_TABLE_replica], BY_NODE, dsdn_node_at(s, node)->id, 32);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_replica *r = dsdn_replica_at(s, row);
+        uint32_t chunk = r->state == DSDN_REPLICA_LIVE && dsdn_replica_leaving(s, row) ? dsdn_chunk_find(s, r->chunk) : DSDN_NO_ROW;
+        if (chunk == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk)) continue;
+        if (dsdn_chunk_at(s, chunk)->holders_cnt > wanted(s, chunk)) return true;
+        if (!held_back && dsdn_retire_has_target(s, chunk)) return true;
+    }
+    return false;
 }
 
 /* ---- progress ---- */

@@ -13,6 +13,7 @@
 #include "roles/tables.h"
 
 #define DSDN_DEPARTED_MS ((uint64_t)7 * 24 * 3600 * 1000) /* how long a deregistered node is tried as a source */
+#define DSDN_SMALL_NODE  256 /* replicas */
 
 /* The node is retiring and has not been deregistered. */
 bool dsdn_retiring(const struct dsdn_state *s, uint32_t node);
@@ -28,6 +29,10 @@ bool dsdn_retire_has_target(const struct dsdn_state *s, uint32_t chunk);
 
 /* The node's replicas should not move yet, because it is getting a receipt that would lose their rent. */
 bool dsdn_retire_collecting(const struct dsdn_state *s, uint32_t node);
+
+/* One of the node's replicas could go to another node before a receipt made now is proved: its successor is assigned, or the
+ * sequencer is free to assign one.  Visits the node's replicas until it finds one. */
+bool dsdn_retire_moving(const struct dsdn_state *s, uint32_t node);
 
 /* What still keeps a node from leaving. */
 struct dsdn_retire_progress {

@@ -1,7 +1,7 @@
 /* collect.c: when the node turns its rent into a receipt (roles/receipts/pot.h).
  *
  * A collection is followed by challenges, and a miss is fined.  So the node collects only while it follows the log and knows of
- * no lost replica.  The challenges are answered like any others, and pay.c claims the receipt. */
+ * no lost replica and of none that is moving.  The challenges are answered like any others, and pay.c claims the receipt. */
 #include "sinks/node/private.h"
 
 #include "roles/amount.h"
@@ -56,6 +56,18 @@ static bool worthwhile(const struct dsdn_node *n, const struct dsdn_state *s, co
            reward >= (uint64_t)DSDN_SETTING(s, direct_fee) * RECEIPT_BYTES * WORTH / FEE_BYTES;
 }
 
+/* A drawn replica that moves before it is proved counts as a miss.  The sequencer assigns a move at the moment when a receipt is
+ * decided, so the node cannot rely on seeing the assignment first.  A large node has only a small part of its replicas under way,
+ * and waits only if it is retiring and has had its last receipt.  Moves that never end delay a receipt by about a period. */
+static bool awaits_moves(const struct dsdn_state *s, uint32_t node, const struct dsdn_row_pot *pot, bool requested)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    bool small = n->replica_cnt <= DSDN_SMALL_NODE, retiring = dsdn_retiring(s, node);
+    if (retiring && !n->replica_cnt) return pot->lost; /* all of the receipt would be deducted */
+    if (dsdn_head(s)->time_ms >= dsdn_time_after(dsdn_time_after(pot->due_ms, DAY_MS), DSDN_SETTING(s, collect_ms))) return false;
+    return (requested ? retiring && small : retiring || small) && dsdn_retire_moving(s, node);
+}
+
 uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     const struct dsdn_state *s = v->state;
@@ -70,5 +82,6 @@ uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_v
     struct dsdn_collection due = dsdn_collection_of(s, me, time_ms);
     uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 1;
     if (!due.reward || due.reward < cost || (!requested && !worthwhile(n, s, pot, due.reward))) return 0;
+    if (awaits_moves(s, node, pot, requested)) return 0;
     return due.events < COLLECTIONS ? due.events : COLLECTIONS;
 }

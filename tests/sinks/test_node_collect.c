@@ -3,6 +3,7 @@
 #include "tests/support/money_util.h"
 #include "tests/support/pot_util.h"
 
+#include "roles/duties/retire.h"
 #include "sinks/node/private.h"
 
 enum { MIB = 1 << 20 };
@@ -158,6 +159,81 @@ static void a_node_that_just_lost_a_file_waits(void **unused)
     assert_int_equal(pot_now(&chain)->collected_ms, collected_ms);
 }
 
+/* ---- moves ---- */
+
+static uint8_t other[32];
+
+static void add_other_node(void)
+{
+    made_key(1000001, other);
+    dsdn_node_ring(chain_state(&chain), chain_node(&chain, other, 1, 0, DSDN_NODE_ACTIVE));
+    dsdn_state_settle(chain_state(&chain));
+}
+
+static void retire(void)
+{
+    pot_pass(&chain, POT_DAY_MS);
+    gives(OK, chain_event(&chain, ALICE, dsdn_EVENT_node_retiring, &(struct dsdn_ev_node_retiring){key_bytes(&chain, NODE_0), 1}));
+}
+
+static void assign_successor(void)
+{
+    const struct dsdn_ev_replica_assigned e = {
+        dsdn_chunk_at(chain_state(&chain), 0)->chunk, other, {(const uint8_t *)"zone", 4}, chain.time_ms + 1000};
+    gives(OK, chain_event(&chain, -1, dsdn_EVENT_replica_assigned, &e));
+}
+
+/* The sequencer assigns the moves in answer to the same state, so the node has not seen any yet. */
+static void a_retiring_node_makes_no_receipt_after_its_last_one(void **unused)
+{
+    static const uint32_t replicas[] = {16, DSDN_SMALL_NODE + 1};
+    for (size_t i = 0; i < sizeof replicas / sizeof *replicas; i++) {
+        begin(1, replicas[i], 64 * MIB);
+        add_other_node();
+        start(0);
+        retire();
+        assert_int_equal(after(1000), 1);
+        assert_int_equal(after(2 * POT_PERIOD_MS), 1);
+        assert_int_equal(after(POT_PERIOD_MS), 2); /* the moves never came */
+        end(unused);
+    }
+}
+
+static void a_retiring_node_whose_replicas_cannot_move_keeps_collecting(void **unused)
+{
+    (void)unused;
+    begin(1, 16, 64 * MIB);
+    start(0);
+    retire();
+    assert_int_equal(after(1000), 1);
+    assert_int_equal(after(2 * POT_PERIOD_MS), 2);
+}
+
+static void only_a_large_node_makes_its_last_receipt_once_moves_may_have_begun(void **unused)
+{
+    for (uint32_t large = 0; large < 2; large++) {
+        begin(1, DSDN_SMALL_NODE + large, 64 * MIB);
+        add_other_node();
+        start(0);
+        retire();
+        assert_int_equal(after(3600000), large);
+        end(unused);
+    }
+}
+
+static void a_node_does_not_collect_while_a_released_replica_moves(void **unused)
+{
+    (void)unused;
+    begin(1, 16, 64 * MIB);
+    add_other_node();
+    pot_pass(&chain, POT_PERIOD_MS);
+    const struct dsdn_ev_replica_released e = {dsdn_chunk_at(chain_state(&chain), 0)->chunk, key_bytes(&chain, NODE_0)};
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_replica_released, &e));
+    assign_successor();
+    start(0);
+    assert_int_equal(after(1000), 0);
+}
+
 static void set_status(uint8_t status)
 {
     const struct dsdn_ev_node_status_set e = {.node_id = key_bytes(&chain, NODE_0), .status = status};
@@ -290,6 +366,10 @@ int main(void)
                                        cmocka_unit_test_teardown(a_request_is_met_one_receipt_ahead, end),
                                        cmocka_unit_test_teardown(a_node_that_might_miss_a_draw_waits, end),
                                        cmocka_unit_test_teardown(a_node_that_just_lost_a_file_waits, end),
+                                       cmocka_unit_test(a_retiring_node_makes_no_receipt_after_its_last_one),
+                                       cmocka_unit_test_teardown(a_retiring_node_whose_replicas_cannot_move_keeps_collecting, end),
+                                       cmocka_unit_test(only_a_large_node_makes_its_last_receipt_once_moves_may_have_begun),
+                                       cmocka_unit_test_teardown(a_node_does_not_collect_while_a_released_replica_moves, end),
                                        cmocka_unit_test_teardown(a_node_proves_its_replicas_again_before_it_collects, end),
                                        cmocka_unit_test_teardown(a_node_out_of_service_restores_the_file_of_a_protected_replica, end),
                                        cmocka_unit_test_teardown(a_node_claims_its_subsidy_every_month, end),

@@ -178,6 +178,9 @@ static void a_collection_waits_until_it_is_worth_its_bytes(void **state)
     UNLESS(!collects(), head->time_ms, TIME + 1);
     UNLESS(!collects(), n->pay.asked_ms, last_ms + 1);
     UNLESS(!collects(), me->retiring_ms, last_ms + 1);
+    me->retiring_ms++;
+    UNLESS(collects(), pot->lost, 1); /* all its replicas have moved, and took their rent with them */
+    me->retiring_ms--;
     n->options.collect_ms = TIME - last_ms;
     UNLESS(collects(), head->time_ms, TIME - 1);
     n->options.direct = true;
