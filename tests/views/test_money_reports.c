@@ -296,6 +296,27 @@ static void put_rewards(void)
     PUT(pot, .node = ID('N'), .funds = TOKEN, .fine = 2, .forfeited = 3, .collected_ms = T(-5), .due_ms = T(9));
 }
 
+static void a_node_that_has_left_has_lost_its_uncollected_rent(void **unused)
+{
+    (void)unused;
+    dsdn_node_edit(rig.s, rig_node('N', 'U'))->status = DSDN_NODE_CLOSED;
+    PUT(pot, .node = ID('N'), .funds = TOKEN, .collected_ms = T(-5), .due_ms = T(9));
+    for (int each = 0; each < 2; each++) {
+        succeeds(report_rewards(report(), each ? "4e4" : NULL, NULL));
+        mentions("from 0 receipts\n  lost         1.00000000 tokens of rent since the last receipt, because the node has left\n");
+        omits("uncollected");
+        omits("NODE_CLOSED");
+    }
+    money_story_node(new_story(), rig.s, KEY_OF('N'), T(0));
+    text_has(told(), "receipts: 0\nlost: 1.00000000 tokens");
+    assert_int_equal(story.cnt, 2);
+
+    struct dsdn_reward_sum sum = {.stage = {[DSDN_REWARD_UNCOLLECTED] = {1, 1}, [DSDN_REWARD_UNCLAIMED] = {4, 1}},
+                                  .refused = {5, 2}, .refusal = NO(NODE_CLOSED), .due_ms = T(9)};
+    money_story_sum(new_story(), &sum); /* a receipt can still be saved */
+    text_has(told(), "refused: 0.00000004 tokens would not be paid now: NODE_CLOSED");
+}
+
 static void rewards_cover_own_nodes_or_a_prefix_or_all(void **unused)
 {
     (void)unused;
@@ -649,6 +670,7 @@ int main(void)
         VIEW_TEST(a_receipt_is_reported_with_its_story),
         VIEW_TEST(a_sum_names_each_stage_that_has_tokens),
         VIEW_TEST(a_node_is_told_why_it_gets_no_work),
+        VIEW_TEST(a_node_that_has_left_has_lost_its_uncollected_rent),
         VIEW_TEST(rewards_cover_own_nodes_or_a_prefix_or_all),
         VIEW_TEST(refused_rewards_say_why),
         VIEW_TEST(a_list_of_rewards_ends_after_a_thousand),

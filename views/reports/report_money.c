@@ -130,8 +130,10 @@ static void print_refusal(const struct report *r, dsdn_outcome refusal)
     fprintf(r->out, "  %s: %s%s%s\n", why.code, either(r, why.meaning, why.meaning_id), advice ? "; " : "", advice ? advice : "");
 }
 
-static void print_sum(const struct report *r, const struct dsdn_row_node *node, const struct dsdn_reward_sum *sum)
+static void print_sum(const struct report *r, const struct dsdn_row_node *node, const struct dsdn_reward_sum *whole)
 {
+    struct dsdn_reward_sum rest = *whole, *sum = &rest;
+    const struct dsdn_reward_part lost = money_take_lost(&rest);
     char id[65], label[REPORT_NAME_LEN], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     dsdn_hex_encode(node->id, 32, id);
     fprintf(r->out, "%s  %s\n", id, report_name(node->label, node->label_len, label));
@@ -147,9 +149,17 @@ static void print_sum(const struct report *r, const struct dsdn_row_node *node, 
         report_line(r,
                     TR(r, "  balance      %s tokens in the node's own account: `dsdn pay ADDRESS all --key DATA/key`"),
                     cli_tokens_text(own_balance(r, node), tokens));
-    if (sum->due_ms) report_line(r, TR(r, "  next receipt %s"), report_date(r->words, sum->due_ms, date));
+    if (sum->due_ms && node->status != DSDN_NODE_CLOSED) report_line(r, TR(r, "  next receipt %s"), report_date(r->words, sum->due_ms, date));
+    if (lost.units)
+        report_line(r, TR(r, "  lost         %s tokens of rent since the last receipt, because the node has left"), cli_tokens_text(lost.units, tokens));
     if (sum->forfeited) report_line(r, TR(r, "  forfeited    %s tokens for lost replicas and fines"), cli_tokens_text(sum->forfeited, tokens));
     if (sum->fine) report_line(r, TR(r, "  fine         %s tokens, to be deducted from later receipts"), cli_tokens_text(sum->fine, tokens));
+}
+
+/* One of the rewards that money_take_lost takes. */
+static bool is_lost(const struct report *r, const struct dsdn_reward *reward)
+{
+    return dsdn_state_v3(r->state) && reward->stage == DSDN_REWARD_UNCOLLECTED && reward->refusal == DSDN_UNMET(NODE_CLOSED);
 }
 
 /* Each with its receipt; the events behind one: `dsdn-replay why`. */
@@ -163,9 +173,9 @@ static void print_each(const struct report *r, const uint8_t node[32])
     while (dsdn_rewards_next(&w, &reward)) {
         bool pot = !reward.receipt && dsdn_zero32(reward.payer);
         dsdn_hex_encode(reward.receipt ? reward.receipt : pot ? node : reward.payer, 32, id);
-        fprintf(r->out, "%-12s %s  %s %s  %s\n", reward_stage_name(reward.stage), cli_tokens_text(reward.units, tokens),
+        fprintf(r->out, "%-12s %s  %s %s  %s\n", is_lost(r, &reward) ? "lost" : reward_stage_name(reward.stage), cli_tokens_text(reward.units, tokens),
                reward.receipt ? "receipt" : pot ? "pot" : "owner", id, report_date(r->words, reward.paid_ms ? reward.paid_ms : reward.made_ms ? reward.made_ms : reward.since_ms, date));
-        if (reward.refusal) print_refusal(r, reward.refusal);
+        if (reward.refusal && !is_lost(r, &reward)) print_refusal(r, reward.refusal);
         receipts += reward.receipt != NULL;
     }
     if (!receipts) return;
@@ -180,7 +190,7 @@ static void print_why(const struct report *r, const uint8_t node[32])
     struct dsdn_reward reward;
     dsdn_rewards(&w, r->state, node, r->now_ms);
     while (dsdn_rewards_next(&w, &reward))
-        if (reward.refusal) {
+        if (reward.refusal && !is_lost(r, &reward)) {
             print_refusal(r, reward.refusal);
             return;
         }

@@ -78,6 +78,7 @@ enum step {
     UNCOLLECTED_POOLED,
     FORFEITED,
     FINED,
+    LOST_ON_LEAVING,
     USED_UP,
     REFUSED
 };
@@ -252,6 +253,8 @@ static const struct {
                "%s tokens are owed for missed storage challenges, and are deducted from later receipts",
                "%s token terutang karena tantangan penyimpanan yang terlewat, dan dipotong dari kuitansi "
                "berikutnya"},
+    [LOST_ON_LEAVING] = {"lost", "%s tokens of rent since its last receipt are not paid, because the node has left",
+                         "%s token sewa sejak kuitansi terakhirnya tidak dibayar, karena node sudah keluar"},
     [REFUSED] = {"refused", "it was rejected", "ini tidak dihitung"},
 };
 
@@ -461,8 +464,22 @@ void money_story_back(struct money_story *m, const struct dsdn_state *s,
 
 /* ---- nodes ---- */
 
-void money_story_sum(struct money_story *m, const struct dsdn_reward_sum *sum)
+struct dsdn_reward_part money_take_lost(struct dsdn_reward_sum *sum)
 {
+    struct dsdn_reward_part lost = {0, 0};
+    if (!sum->due_ms || sum->refusal != DSDN_UNMET(NODE_CLOSED)) return lost;
+    lost = sum->stage[DSDN_REWARD_UNCOLLECTED];
+    sum->stage[DSDN_REWARD_UNCOLLECTED] = (struct dsdn_reward_part){0, 0};
+    sum->refused.units -= lost.units;
+    sum->refused.cnt -= lost.cnt;
+    if (!sum->refused.cnt) sum->refusal = DSDN_RESULT(OK);
+    return lost;
+}
+
+void money_story_sum(struct money_story *m, const struct dsdn_reward_sum *whole)
+{
+    struct dsdn_reward_sum rest = *whole, *sum = &rest;
+    const struct dsdn_reward_part lost = money_take_lost(&rest);
     const struct {
         enum step step;
         uint64_t units;
@@ -475,6 +492,7 @@ void money_story_sum(struct money_story *m, const struct dsdn_reward_sum *sum)
     tell(m, EARNED, sum->paid_ms, units(&w, 0, sum->earned), number(&w, 0, sum->paid_cnt));
     for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
         if (stages[i].units) tell(m, stages[i].step, 0, units(&w, 0, stages[i].units), date(&w, sum->due_ms));
+    if (lost.units) tell(m, LOST_ON_LEAVING, 0, units(&w, 0, lost.units));
     if (sum->forfeited) tell(m, FORFEITED, 0, units(&w, 0, sum->forfeited));
     if (sum->fine) tell(m, FINED, 0, units(&w, 0, sum->fine));
     if (sum->refusal) {

@@ -50,4 +50,7 @@ void money_story_sum(struct money_story *m, const struct dsdn_reward_sum *sum);
 /* money_story_json writes the member "story" of an open object. */
 void money_story_json(const struct money_story *m, struct dsdn_text *t);
 
+/* money_take_lost takes out of a sum the rent that a node had not collected when it left, and returns it. */
+struct dsdn_reward_part money_take_lost(struct dsdn_reward_sum *sum);
+
 #endif
