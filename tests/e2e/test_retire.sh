@@ -91,6 +91,7 @@ says "it is retiring"
 add_node b
 ends 0 operator node retire "${id[a]}"
 says "may be switched off"
+await ready_says a "is retired, and may be switched off" || fail "a retired node: $(cat ready)"
 stop_node a
 reads_back "after its only holder has retired"
 ends 0 operator node retire "${id[a]}"

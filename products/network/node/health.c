@@ -7,6 +7,7 @@
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/duties/retire.h"
 #include "roles/registry/absence.h"
 #include "roles/registry/queries.h"
 
@@ -72,6 +73,13 @@ static bool awaits_release(const struct node_service *p, const struct dsdn_row_n
     return dsdn_repair_quarantined(n) && p->probed.verdict != PROBED_NO && p->declined_ms && clock_ticks() - p->declined_ms < RELEASE_MS;
 }
 
+/* It has left, and no chunk can depend on it any more. */
+static bool is_retired(const struct dsdn_state *s, uint32_t row)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    return n->status == DSDN_NODE_CLOSED && n->retiring && !n->replica_cnt && !dsdn_departed(s, row);
+}
+
 /* What the log says about this node. */
 static void judge_row(struct health *h, const struct node_service *p)
 {
@@ -100,6 +108,9 @@ static void judge_row(struct health *h, const struct node_service *p)
     else if (dsdn_repair_quarantined(dsdn_node_at(s, row)))
         health_because(h, "NOT_ACTIVE", "keep it running; it is readmitted within minutes, or after leave_ms if it was out for 72 hours in 30 days",
                        "this node is Quarantined");
+    else if (is_retired(s, row))
+        health_because(h, "NOT_ACTIVE", "withdraw its stake with `dsdn stake NODE TOKENS --withdraw`",
+                       "this node is retired, and may be switched off");
     else if (status == DSDN_NODE_CLOSED)
         health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` shows whether it can be switched off; after a theft of its operator's key, keep it running",
                        "this node is Closed");

@@ -186,6 +186,11 @@ static void each_reason_comes_with_its_details_and_advice(void **unused)
     expect_health("NOT_ACTIVE", "is Banned", "dsdn-replay why");
     n->status = DSDN_NODE_CLOSED;
     expect_health("NOT_ACTIVE", "is Closed", "switched off");
+    n->retiring = 1, n->unplaced = 0;
+    expect_health("NOT_ACTIVE", "is retired, and may be switched off", "--withdraw");
+    n->replica_cnt = 1; /* after --force */
+    expect_health("NOT_ACTIVE", "is Closed", "shows whether");
+    n->replica_cnt = n->retiring = 0;
     n->status = DSDN_NODE_QUARANTINED, n->cause = DSDN_CAUSE_DECISION, n->reason = DSDN_REASON_UNREACHABLE;
     return_in_ms = 1;
     expect_health("NOT_ACTIVE", "Quarantined until", "readmit");
