@@ -74,6 +74,20 @@ static int status(const char *silent)
     return rc;
 }
 
+static void a_small_network_is_not_said_to_lack_what_it_has(void **unused)
+{
+    (void)unused;
+    memset(rig_head()->authority, 'A', 32);
+    PUT_SYS(founder, .key = ID('A'));
+    rig_head()->founder_m = 1;
+    (void)status("");
+    mentions("validators    none\n");
+    add_validator('V', 50000);
+    (void)status("A");
+    mentions("validators    1 active; not asked, because the network has no quorum set\n");
+    mentions("governance    too many keys are on absent hosts (1 in all, 1 absent)\n");
+}
+
 static void each_loss_takes_a_margin(void **unused)
 {
     (void)unused;
@@ -423,6 +437,7 @@ static void a_proposal_gives_notice_only_of_its_own_height(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {VIEW_TEST(each_loss_takes_a_margin),
+                                       VIEW_TEST(a_small_network_is_not_said_to_lack_what_it_has),
                                        VIEW_TEST(a_host_counts_for_what_it_can_do),
                                        VIEW_TEST(a_successor_does_not_answer_for_the_lost_host),
                                        VIEW_TEST(ordering_needs_a_signer_that_can_post),

@@ -80,13 +80,16 @@ void margins_metrics(struct dsdn_text *t, const struct dsdn_margins *m)
     dsdn_text_format(t, "dsdn_least_stake_cheap %d\n", m->prices.is_cheap);
 }
 
-static void print_margin(FILE *out, const struct dsdn_margin *m, const char *member)
+static void print_margin(FILE *out, const struct dsdn_margin *m, bool of_keys)
 {
+    const char *member = of_keys ? "key" : "host";
     if (!m->members) {
         fputs("none\n", out);
         return;
     }
-    if (m->spare < 0)
+    if (m->spare < 0 && of_keys && m->absent)
+        fputs("too many keys are on absent hosts", out);
+    else if (m->spare < 0)
         fprintf(out, "too few %ss are left", member);
     else if (!m->spare)
         fprintf(out, "can lose no %s", member);
@@ -107,7 +110,7 @@ void margins_print(FILE *out, const struct dsdn_margins *m)
         if (is_unknown(m, f))
             fprintf(out, "unknown (%u in all, %u not checked)\n", m->of[f].members, m->of[f].unchecked);
         else
-            print_margin(out, &m->of[f], f == DSDN_GOVERNANCE ? "key" : "host");
+            print_margin(out, &m->of[f], f == DSDN_GOVERNANCE);
     }
     for (enum dsdn_attack a = 0; a < DSDN_ATTACKS; a++) {
         uint64_t units = m->prices.least[a];

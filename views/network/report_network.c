@@ -2,6 +2,7 @@
 #include "views/network/network.h"
 
 #include "roles/amount.h"
+#include "roles/chain/queries.h"
 #include "views/amounts.h"
 
 enum { CELL_LEN = 64, TIA_PLACES = 6 };
@@ -158,6 +159,17 @@ static void print_counts(FILE *out, const char *title, const uint32_t health[HEA
     fputc('\n', out);
 }
 
+/* Only the members of a quorum set are asked. */
+static void print_validators(const struct report *r, const struct network_view *v)
+{
+    const struct dsdn_sys_row_validator *active[DSDN_ACTIVE_MAX];
+    uint32_t cnt = v->margins.of[DSDN_FALLBACK].members ? 0 : dsdn_chain_validators(r->state, active, DSDN_ACTIVE_MAX);
+    if (cnt)
+        fprintf(r->out, "%-13s %u active; not asked, because the network has no quorum set\n", list_names[MEMBER_VALIDATOR], cnt);
+    else
+        print_counts(r->out, list_names[MEMBER_VALIDATOR], v->health[MEMBER_VALIDATOR]);
+}
+
 static void print_storage(FILE *out, const struct network_view *v)
 {
     char size[3][AMOUNT_TEXT_LEN];
@@ -232,8 +244,9 @@ void report_network(const struct report *r, const struct network_view *v)
     if (!v->is_whole) return;
     fprintf(r->out, "\nlog           newest batch %s ago%s\n", report_duration(NULL, dsdn_capped_sub(r->now_ms, dsdn_head(r->state)->time_ms), age),
             v->is_current ? "" : "; status, fill and repairs may be out of date");
-    for (enum member_role role = 0; role < MEMBER_ROLES; role++)
-        if (role != MEMBER_SPARE) print_counts(r->out, list_names[role], v->health[role]);
+    print_counts(r->out, list_names[MEMBER_COORDINATOR], v->health[MEMBER_COORDINATOR]);
+    print_validators(r, v);
+    print_counts(r->out, list_names[MEMBER_NODE], v->health[MEMBER_NODE]);
     print_storage(r->out, v);
     print_each_host(r->out, v, print_account);
     print_each_host(r->out, v, print_disk);
