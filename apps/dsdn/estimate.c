@@ -28,8 +28,8 @@ static void print_money(const struct quote *q, uint64_t copies)
     if (q->rented && q->paid != q->stored)
         say_line(spoken("counted      %llu bytes for rent: each chunk counts as at least 256 KiB"), (unsigned long long)q->paid * copies);
     if (q->rented && q->pay)
-        say_line(spoken("rent         %s tokens for %s; %s to pay now"), cli_tokens_text(q->cost, rent),
-                 SPOKEN_COUNTED(q->days, "day", "days"), cli_tokens_text(q->pay, pay));
+        say_line(spoken("rent         %s tokens for %s; %s to pay now, including fees"), cli_tokens_text(q->cost, rent),
+                 SPOKEN_COUNTED(q->days, "day", "days"), cli_tokens_text(client_quote_needed(q), pay));
     else if (q->rented)
         say_line(spoken("rent         %s tokens for %s, already paid"), cli_tokens_text(q->cost, rent),
                  SPOKEN_COUNTED(q->days, "day", "days"));
@@ -78,6 +78,7 @@ static void note_upload(const struct quote *q, const struct quote_placement *pla
     dsdn_text_member_decimal(t, "fee", q->fee);
     if (q->deposit) dsdn_text_member_decimal(t, "deposit", q->deposit);
     if (q->reserve) dsdn_text_member_decimal(t, "reserve", q->reserve);
+    dsdn_text_member_decimal(t, "needed", client_quote_needed(q));
     dsdn_text_member_decimal(t, "balance", q->spendable);
 }
 

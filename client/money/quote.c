@@ -197,6 +197,11 @@ static void keep_date(const struct dsdn *a, uint64_t bytes, uint32_t days, struc
     q->after_ms = dsdn_rent_paid_until(&view, bytes, q->pay);
 }
 
+uint64_t client_quote_needed(const struct quote *q)
+{
+    return q->in_bucket ? q->for_space : dsdn_capped_add(q->pay, q->fee);
+}
+
 void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t *object, struct quote *q)
 {
     const struct dsdn_state *s = follower_state(&a->follower);

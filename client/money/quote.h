@@ -22,12 +22,16 @@ struct quote {
     uint64_t fee;       /* for rows and first proofs, and the most for gas */
     uint64_t deposit;   /* the part of `fee` that returns when the rows are erased */
     uint64_t reserve;   /* moves to the space of a bucket too, and is not spent */
+    uint64_t for_space; /* in_bucket: what the account must have, so that the space gets all that it lacks */
     uint64_t spendable; /* what we have */
     struct rent_keeper keeper;
     bool keeps;        /* `pay` is higher than the days need */
     uint64_t forgone;  /* what would keep the date, if that is given up */
     uint64_t after_ms; /* the end of the paid time after the upload */
 };
+
+/* client_quote_needed is what the account must have for the upload, without its lock. */
+uint64_t client_quote_needed(const struct quote *q);
 
 /* client_quote_prepare fills in the defaults of the options, and the size of the file at their path. */
 int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error);

@@ -118,7 +118,7 @@ int client_rent_begin(struct dsdn *a, const struct quote *q, bool confirm, struc
 {
     assert(!p->is_under_way);
     char tokens[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65], date[REPORT_DATE_LEN];
-    uint64_t all = q->pay + q->fee;
+    uint64_t all = client_quote_needed(q);
     if (!q->rented) return confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days, 0}, error) : DSDN_OK;
     if (all > q->spendable) {
         dsdn_hex_encode(a->key.public_key, 32, key);

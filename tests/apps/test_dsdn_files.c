@@ -319,7 +319,7 @@ static void uploads_get_their_options(void **unused)
         {"estimate --file a --copies 2 --days 200 --json", 0,
          "\"size\":7,\"chunks\":1|\"copies\":2,\"zones\":1,\"nodes\":3|\"days\":200,\"rent\":\"34560000\""},
         {"estimate a --days 1", 0,
-         "786432 bytes for rent|for 1 day; 0.26049600 to pay now|3 copies, in 1 zone"},
+         "786432 bytes for rent|for 1 day; 0.26109600 to pay now|0.00060000 tokens; the balance|3 copies, in 1 zone"},
         {"estimate a --copies 4", 6, "--copies 3 would succeed"},
         {"estimate a --erasure 2+2", 6, "needs 4 nodes"},
         {"estimate", 1, "name one file"},
@@ -703,10 +703,10 @@ static void results_name_their_file_and_progress(void **unused)
          "\"buckets\":[{\"name\":\"abc\",\"id\":null|\"unchanged\":4|\"actions\":[]"},
         {"RENTED=1 DUE=12 FEE=3 ROOM=99 estimate d --json", 0,
          "\"size\":7,\"chunks\":15,\"sent_bytes\":10,\"stored_bytes\":20,\"copies\":2|\"free_bytes\":\"99\","
-         "\"days\":14,\"rent\":\"11\",\"rent_due\":\"12\",\"fee\":\"3\",\"balance\":\"13\""},
+         "\"days\":14,\"rent\":\"11\",\"rent_due\":\"12\",\"fee\":\"3\",\"needed\":\"15\",\"balance\":\"13\""},
         {"RENTED=1 DUE=12 FEE=3 ROOM=99 estimate d", 0,
          "10 bytes in 15 chunks|20 bytes: 2 copies|99 bytes free on 3 nodes|0.00000011 tokens for 14 days; "
-         "0.00000012 to pay now|0.00000003 tokens; the balance is 0.00000013"},
+         "0.00000015 to pay now|0.00000003 tokens; the balance is 0.00000013"},
     };
     (void)unused;
     RUN_WITH_KEYS(lines);

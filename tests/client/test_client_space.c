@@ -534,14 +534,27 @@ static void a_quote_counts_packs_of_data_and_of_the_index(void **unused)
     assert_int_equal(q.stored, BUCKET_PACK_MAX + BUCKET_PACK_MAX / 4000 + 256);
     assert_int_equal(q.paid, BUCKET_PACK_MAX + 2 * DSDN_RENT_LEAST);
     assert_int_equal(q.cost, 66 * 3 * 20 * 86400);
-    assert_true(q.rented && q.chunks == CHUNKS && q.days == 20 && q.pay == 3 * q.stored &&
-                q.spendable == 1000 * TOKEN);
+    assert_true(q.rented && q.chunks == CHUNKS && q.days == 20 && q.spendable == 1000 * TOKEN);
+    assert_int_equal(q.pay, 3 * (BUCKET_PACK_MAX + BUCKET_PACK_MAX / 100 + 2 * 1024));
     succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));
     assert_true(!q.paid && q.fee == FEES + FIRST_FEES + LEASE_FEES);
     succeeds(client_space_deposit(space, FEES, no_error()));
     chain_set(&chain, "storage_price", 0);
     succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));
     assert_true(q.fee == FEES && !q.rented);
+}
+
+static void an_account_with_the_quoted_amount_funds_the_write(void **unused)
+{
+    struct dsdn_put_options put = {.copies = 0};
+    struct quote q;
+    (void)unused;
+    t.status = (struct space_status){.packs.unstored_bytes = 7, .unpublished_cnt = 3};
+    succeeds(client_space_quote(space, 100000, 2, &put, &q, no_error()));
+    leave_bob(client_quote_needed(&q));
+    succeeds(FUND(0, .bytes = 100000, .files = 2, .copies = 3));
+    assert_int_equal(space_balance(), q.pay + FEES); /* no spare fees, because the renewal comes first */
+    assert_true(client_rent_renews(rig.client, space->key.public_key));
 }
 
 /* ---- reports ---- */
@@ -874,6 +887,7 @@ int main(void)
         TEST(a_short_account_pays_only_what_is_needed),
         TEST(an_overtaken_transfer_is_tried_three_times_and_a_withdrawal_once),
         TEST(a_quote_counts_packs_of_data_and_of_the_index),
+        TEST(an_account_with_the_quoted_amount_funds_the_write),
         TEST(reports_have_each_figure_in_its_place),
         TEST(batches_of_one_time_are_told_apart_by_their_roots),
         TEST(a_wait_ends_with_any_change_and_the_state_is_live_on_either_layer),

@@ -45,6 +45,20 @@ ends 0 dsdn upload letter
 says "already stored" err
 lasts "" 30 30
 
+# ---- a new account needs no more than the estimate says ----
+mkdir -p trip/2026/may trip/empty
+random 3M trip/2026/may/holiday
+ln -s 2026 trip/latest
+for subject in trip film; do
+    home=owner-of-$subject
+    mkdir -m 700 $home && cp "$DSDN_HOME"/{network,genesis.json} $home
+    ends 0 dsdn keys make --home $home
+    ends 0 dsdn estimate $subject --home $home
+    needed=$(sed -n 's/.*; \([0-9.]*\) to pay now.*/\1/p' out)
+    ends 0 dsdn pay "$(dsdn address --home $home)" "$needed" --yes
+    ends 0 dsdn upload $subject --home $home
+done
+
 # ---- workloads ----
 succeeds wat2wasm "$tests/wasm/wasi_echo.wat" -o echo.wasm
 random 300K input

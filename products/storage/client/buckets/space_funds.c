@@ -18,7 +18,7 @@
 enum {
     ENTRY_BYTES = 1024, /* of a file in the index, with the runs that are merged and kept */
     CIPHER_SHARE = 100, /* tags add less than one byte in so many */
-    LIKELY_ENTRY_BYTES = 128, /* these two are for an estimate, which is no upper bound */
+    LIKELY_ENTRY_BYTES = 128, /* these two are for the size in an estimate, which is no upper bound */
     LIKELY_CIPHER_SHARE = 4000,
     USUAL_COPIES = 3,
     TRIES = 3, /* of a transfer whose nonce another command has used */
@@ -71,6 +71,15 @@ static bool is_too_dear(const struct client_space *s, const struct remote_quote 
                         dsdn_capped_sub(balance, dsdn_capped_add(quote->rent, quote->fees + quote->spare)));
 }
 
+/* The most that a write stores, together with what the spool holds.  A write is funded for that, and quoted for the same. */
+static uint64_t bytes_to_fund(const struct client_space *s, uint64_t bytes, uint64_t files)
+{
+    struct space_status status;
+    space_status(s->space, NULL, &status);
+    const uint64_t data = dsdn_capped_add(bytes, bytes / CIPHER_SHARE + status.packs.unstored_bytes);
+    return dsdn_capped_add(data, dsdn_capped_mul(dsdn_capped_add(files, status.unpublished_cnt), ENTRY_BYTES));
+}
+
 /* What the space lacks for so many bytes. */
 static uint64_t shortfall(const struct client_space *s, uint64_t bytes, const struct bucket_settings *settings, struct remote_quote *quote)
 {
@@ -93,6 +102,12 @@ static uint64_t fees_of_transfer(const struct client_space *s, uint64_t units)
     return payer_transfer_fees(&payer, e.to, units) + client_fee_of(s->client, dsdn_EVENT_transfer, &e);
 }
 
+/* What the account must have to give the space so many units. */
+static uint64_t cost_of_transfer(const struct client_space *s, uint64_t units)
+{
+    return units ? dsdn_capped_add(units, fees_of_transfer(s, units)) : 0;
+}
+
 /* Where storage is free, a write needs no payer. */
 static struct renewal_write renewal_for(const struct client_space *s, uint64_t bytes, const struct bucket_settings *settings)
 {
@@ -113,7 +128,7 @@ static int transfer(struct client_space *s, uint64_t units, uint64_t bytes, cons
     struct renewal_write write = renewal_for(s, bytes, settings);
     if (!units) return client_renewal_send(a, &write, error);
     write.payment = (struct agent_event){dsdn_EVENT_transfer, &e};
-    write.reserved = dsdn_capped_add(units, fees_of_transfer(s, units));
+    write.reserved = cost_of_transfer(s, units);
     bool combined = write.reserved <= balance_of(a, a->key.public_key) && client_renewal_is_due(a, &write);
     return combined ? client_renewal_send(a, &write, error) : client_transfer(a, e.to, units, NULL, error);
 }
@@ -141,9 +156,10 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     *q = (struct quote){.size = bytes, .in_bucket = true, .rented = dsdn_rent_known(state) && dsdn_storage_price(state) > 0};
     add_packs(q, bytes + bytes / LIKELY_CIPHER_SHARE);
     add_packs(q, files * LIKELY_ENTRY_BYTES);
-    uint64_t lacks = shortfall(s, q->stored, &settings, &quote);
-    q->chunks = (uint32_t)quote.chunks;
-    if (put->erasure_data) q->stored = q->paid = quote.bytes;
+    const struct remote_quote likely = remote_quote(s->remote, q->stored, &settings);
+    q->chunks = (uint32_t)likely.chunks;
+    if (put->erasure_data) q->stored = q->paid = likely.bytes;
+    const uint64_t lacks = shortfall(s, bytes_to_fund(s, bytes, files), &settings, &quote);
     q->deposit = quote.deposit;
     q->reserve = lacks ? quote.reserve + quote.spare : 0;
     q->days = quote.days;
@@ -154,7 +170,9 @@ int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t fi
     q->after_ms = dsdn_rent_paid_until(&view, q->paid * put->copies, q->pay);
     q->fee = dsdn_capped_add(quote.fees - quote.reserve, lacks ? fees_of_transfer(s, lacks) : 0);
     const struct renewal_write write = renewal_for(s, quote.bytes, &settings);
-    q->fee = dsdn_capped_add(q->fee, client_renewal_fee(s->client, &write));
+    const uint64_t renewal_fee = client_renewal_fee(s->client, &write);
+    q->fee = dsdn_capped_add(q->fee, renewal_fee);
+    q->for_space = dsdn_capped_add(cost_of_transfer(s, lacks), renewal_fee);
     q->spendable = balance_of(s->client, s->client->key.public_key);
     return DSDN_OK;
 }
@@ -170,8 +188,11 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const st
     uint64_t units = dsdn_capped_add(MAX(wanted, lacks), quote.spare);
     a->sent.end = TRACKER_PENDING;
     if (!lacks) return transfer(s, 0, quote.bytes, settings, error);
-    if (dsdn_capped_add(units, fees_of_transfer(s, units)) > balance) units = lacks;
-    uint64_t all = dsdn_capped_add(units, fees_of_transfer(s, units));
+    const struct renewal_write write = renewal_for(s, quote.bytes, settings);
+    const uint64_t renewal_fee = client_renewal_fee(a, &write);
+    const bool can_renew = dsdn_capped_add(cost_of_transfer(s, lacks), renewal_fee) <= balance;
+    if (dsdn_capped_add(cost_of_transfer(s, units), can_renew ? renewal_fee : 0) > balance) units = lacks;
+    uint64_t all = cost_of_transfer(s, units);
     if (all > balance) {
         dsdn_hex_encode(a->key.public_key, 32, key);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
@@ -182,10 +203,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const st
     }
     agent_info(a, TR(a, "moving %s tokens to space %u, for fees and the rent of %s"), cli_tokens_text(units, tokens[0]), s->options.number,
                TR_COUNTED(a, quote.days, "day", "days"));
-    const struct renewal_write write = renewal_for(s, quote.bytes, settings);
-    int rc = agent_confirm(
-        a, &(struct dsdn_price){MIN(all + client_renewal_fee(a, &write), balance), balance, quote.days, 0},
-        error);
+    int rc = agent_confirm(a, &(struct dsdn_price){MIN(all + renewal_fee, balance), balance, quote.days, 0}, error);
     return rc ? rc : transfer(s, units, quote.bytes, settings, error);
 }
 
@@ -252,8 +270,7 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     const struct bucket_settings priced = need->settings ? as_written_here(s, *need->settings) : (struct bucket_settings){.copies = copies};
     const struct bucket_settings *settings = &priced;
     space_status(s->space, NULL, &status);
-    uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
-    bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
+    const uint64_t bytes = bytes_to_fund(s, need->bytes, need->files);
     if (client_space_is_server(s)) return check_server_funds(s, need, need->bytes ? bytes : status.packs.undeclared_bytes, settings, error);
     if (need->bytes && (rc = client_server_refuse(s->client, s->options.number, error))) return rc;
     if ((rc = decide_date(s, bytes, settings, s->options.writes && need->bytes, error))) return rc;
