@@ -82,30 +82,37 @@ static void note_upload(const struct quote *q, const struct quote_placement *pla
     dsdn_text_member_decimal(t, "balance", q->spendable);
 }
 
-static int tell_upload(const struct visit *v, const struct quote *q, const struct dsdn_put_options *put, struct dsdn_error *error)
+static void print_sizes(const struct quote *q, const struct dsdn_put_options *put, const struct quote_placement *plan)
 {
-    const struct dsdn *a = v->session.client;
-    struct quote_placement plan;
-    uint32_t copies = put->copies, pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
-    int rc = client_quote_check_erasure(a, put, error);
-    if (!rc) rc = client_tier_offer_file(a, put, error);
-    if (!rc) rc = client_quote_placement(a, put, &plan, error);
-    if (rc) return rc;
+    const uint32_t copies = put->copies, pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
     say_line(is_folder(put->path) ? spoken("folder       %s") : spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
     if (pieces) {
         say_line(spoken("stored       %llu bytes: %u pieces, in %s"), (unsigned long long)q->stored, q->chunks,
-                 SPOKEN_COUNTED(plan.zones < q->chunks ? plan.zones : q->chunks, "zone", "zones"));
+                 SPOKEN_COUNTED(plan->zones < q->chunks ? plan->zones : q->chunks, "zone", "zones"));
     } else {
         say_line(spoken("sent         %llu bytes in %s; the nodes make the other copies"), (unsigned long long)q->stored,
                  SPOKEN_COUNTED(q->chunks, "chunk", "chunks"));
         say_line(spoken("stored       %llu bytes: %s, in %s"), (unsigned long long)q->stored * copies,
-                 SPOKEN_COUNTED(copies, "copy", "copies"), SPOKEN_COUNTED(plan.zones, "zone", "zones"));
+                 SPOKEN_COUNTED(copies, "copy", "copies"), SPOKEN_COUNTED(plan->zones, "zone", "zones"));
     }
+}
+
+/* A run stores its files on other terms, and has a bill of its own.  So `for_run` leaves the price of an upload to JSON. */
+static int tell_upload(const struct visit *v, const struct quote *q, const struct dsdn_put_options *put, bool for_run, struct dsdn_error *error)
+{
+    const struct dsdn *a = v->session.client;
+    struct quote_placement plan;
+    const uint32_t copies = put->copies;
+    int rc = client_quote_check_erasure(a, put, error);
+    if (!rc) rc = client_tier_offer_file(a, put, error);
+    if (!rc) rc = client_quote_placement(a, put, &plan, error);
+    if (rc) return rc;
+    print_sizes(q, put, &plan);
     print_durability(plan.durability);
     say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
-    print_money(q, copies);
+    if (!for_run) print_money(q, copies);
     if (put->lock_s && (rc = tell_lock(v, q, put, error))) return rc;
-    client_rent_tell_move(a, a->key.public_key, &q->keeper, q->after_ms);
+    if (!for_run) client_rent_tell_move(a, a->key.public_key, &q->keeper, q->after_ms);
     note_upload(q, &plan, copies);
     if (put->tier) dsdn_text_member_string(answer_details(), "tier", tier_terms[client_tier_of(put)].name);
     if (!plan.copies)
@@ -227,6 +234,12 @@ static bool is_meant_to_run(const struct options *o)
     return own.measure || has_image_options(o) || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
 }
 
+static bool describes_a_run(const struct options *o, const struct cli_arguments *arguments)
+{
+    bool has_input = arguments->cnt > 1 || o->wasi.folders.cnt || o->wasi.data || o->wasi.variable_cnt || o->wasi.seed || o->wasi.start_s;
+    return is_meant_to_run(o) || has_input || o->reserve_mb || o->image.publisher;
+}
+
 static int tell_image_use(struct program *p, const struct job *j, struct dsdn_error *error)
 {
     struct dsdn_result *result;
@@ -277,9 +290,7 @@ static int tell_image(const struct session *s, const struct cli_arguments *argum
 /* A script may be meant only for storing too, and building its image downloads packages and runs their scripts. */
 static int tell_script(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct options *o = s->options;
-    bool has_input = arguments->cnt > 1 || o->wasi.folders.cnt || o->wasi.data || o->wasi.variable_cnt || o->wasi.seed || o->wasi.start_s;
-    if (is_meant_to_run(o) || has_input || o->reserve_mb || o->image.publisher) return tell_image(s, arguments, error);
+    if (describes_a_run(s->options, arguments)) return tell_image(s, arguments, error);
     agent_info(s->client, "%s", spoken("that is for storing the script; --exact, --fast or --measure also builds its image and prices a run"));
     return DSDN_OK;
 }
@@ -303,6 +314,8 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     bool computes = dsdn_rent_known(follower_state(&a->follower));
     if (file && computes) say_line(spoken("cannot run   %s"), error->message);
     if (file && computes) client_describe_name(answer_details(), "cannot_run", error->message);
+    if (!rc && computes && !describes_a_run(s->options, arguments))
+        say_line("%s", spoken("That is for `dsdn upload`.  `dsdn run` costs this instead:"));
     if (!rc && computes && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
     if (!rc && own.measure && j.asks.kind == DSDN_WORK_VM) rc = tell_limits(&j, error);
     if (!rc && computes) rc = tell_bill(a, &j, error);
@@ -311,10 +324,10 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
 }
 
 /* A monthly total would be mistaken for the price of a run, so a run has it only in JSON, or with --egress. */
-static void tell_month(struct session *s, const struct cli_arguments *arguments, const struct quote *q, uint64_t copies)
+static void tell_month(struct session *s, bool is_run, const struct quote *q, uint64_t copies)
 {
     struct report r = *session_report(s);
-    if (!own.egress_gib && is_program(arguments->items[0]) && (arguments->cnt > 1 || is_meant_to_run(s->options))) r.out = NULL;
+    if (!own.egress_gib && is_run) r.out = NULL;
     const struct dsdn_rent_view view = client_rent_view(s->client, s->owner);
     uint64_t rent = q->rented ? dsdn_rent_forecast(&view, q->paid * copies, UINT64_C(30) * 86400) : 0;
     report_monthly_costs(&r, usd_rate_of(r.state, r.now_ms), q->size, rent, own.egress_gib);
@@ -347,8 +360,9 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
         rc = v.space ? client_space_quote(v.space, bytes, files, &put, &q, error)
                      : client_quote_cut(v.session.client, &put, &q, error);
     if (!rc && !v.space) client_quote_money(v.session.client, &put, NULL, &q);
-    if (!rc) tell_month(&v.session, arguments, &q, put.copies);
-    if (!rc) rc = tell_upload(&v, &q, &put, error);
+    const bool is_run = is_program(arguments->items[0]) && describes_a_run(options, arguments);
+    if (!rc) tell_month(&v.session, is_run, &q, put.copies);
+    if (!rc) rc = tell_upload(&v, &q, &put, is_run && !put.lock_s && dsdn_rent_known(session_state(&v.session)), error);
     return visit_close(&v, rc ? rc : tell_run(&v.session, arguments, error));
 }
 

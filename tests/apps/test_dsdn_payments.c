@@ -527,6 +527,9 @@ static void an_estimate_of_a_program_includes_its_run(void **unused)
         {"estimate module --measure --nodes 3", 0,
          "0.00000020 tokens, on 3 nodes|0.00000023 tokens, including 0.00000003|not now|!pass "
          "--steps|!limits"},
+        {"estimate module --nodes 3", 0, "in all|!to pay now|!the balance is|!That is for"},
+        {"estimate module --input a", 0, "in all|!to pay now"},
+        {"estimate module", 0, "to pay now|That is for `dsdn upload`|in all"},
         {"estimate module --steps 1", 6, "does not finish within --steps 1"},
         {"STEPS=4294967297 estimate module", 0, "pass --steps 4294967297|heavy"},
         {"STEPS=4294967297 estimate module --json", 0, "\"steps_max\":4294967297,\"heavy\":true"},
