@@ -9,6 +9,7 @@
 #include "client/money/work_account.h"
 #include "roles/chain/price.h"
 #include "products/storage/files/renewal.h"
+#include "views/address.h"
 #include "views/tokens.h"
 
 #include "roles/amount.h"
@@ -117,16 +118,16 @@ static int pay(struct dsdn *a, const uint8_t owner[32], uint64_t units, uint64_t
 int client_rent_begin(struct dsdn *a, const struct quote *q, bool confirm, struct rent_payment *p, struct dsdn_error *error)
 {
     assert(!p->is_under_way);
-    char tokens[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65], date[REPORT_DATE_LEN];
+    char tokens[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], address[ADDRESS_TEXT_LEN], date[REPORT_DATE_LEN];
     uint64_t all = client_quote_needed(q);
     if (!q->rented) return confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days, 0}, error) : DSDN_OK;
     if (all > q->spendable) {
-        dsdn_hex_encode(a->key.public_key, 32, key);
+        address_text(a->key.public_key, address);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "%s tokens are needed for %s, and the balance is %s: %s are missing.  Nothing was uploaded.  Send "
                          "tokens to the account %s, or lower --copies or --days",
                          cli_tokens_text(all, tokens), COUNTED(q->days, "day", "days"), cli_tokens_text(q->spendable, there),
-                         cli_tokens_text(all - q->spendable, lacks), key);
+                         cli_tokens_text(all - q->spendable, lacks), address);
     }
     if (client_rent_check_move(a, &q->keeper, q->after_ms, q->forgone, error)) return DSDN_E_INCOMPLETE;
     cli_tokens_text(q->cost, tokens);
@@ -211,7 +212,7 @@ static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed,
                        uint64_t limit, uint64_t *paid, struct dsdn_error *error)
 {
     struct rent_keeper keeper = client_rent_keeper(a, owner);
-    char tokens[CLI_TOKENS_LEN], key[65];
+    char tokens[CLI_TOKENS_LEN], address[ADDRESS_TEXT_LEN];
     uint64_t units = needed;
     /* One more fee stays in the account, so that the owner can still delete a file or withdraw rent. */
     uint64_t fee = payment_fee(a, owner), most = dsdn_capped_sub(spendable(a), dsdn_capped_mul(fee, 2));
@@ -226,10 +227,10 @@ static int pay_towards(struct dsdn *a, const uint8_t owner[32], uint64_t needed,
     client_rent_record(a, owner, &keeper, days, 0);
     if (paid) *paid = units;
     if (units == needed) return DSDN_OK;
-    dsdn_hex_encode(a->key.public_key, 32, key);
+    address_text(a->key.public_key, address);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s more tokens are needed for %s; %s%s", cli_tokens_text(needed - units, tokens),
                      COUNTED(days, "day", "days"), limited ? "raise the limit given to `rent renew`" : "send them to the account ",
-                     limited ? "" : key);
+                     limited ? "" : address);
 }
 
 static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_t limit, uint64_t *paid,

@@ -682,11 +682,11 @@ static void a_renewal_pays_what_it_can(void **unused)
     assert_int_equal(paid, 1000000);
     chain_set(&chain, "gas_price_min", GAS_PRICE);
     const uint64_t fee = client_fee_of(rig.client, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){rig_key(BOB), {0, 1}});
-    fails(INCOMPLETE, "send them to the account", renew(100, 1000000));
+    fails(INCOMPLETE, "send them to the account dsdn1", renew(100, 1000000));
     assert_int_equal(paid, 1000000 - 2 * fee);
     assert_int_equal(rig.price.amount, paid + fee);
     assert_int_equal(chain_balance(&chain, BOB), fee);
-    fails(INCOMPLETE, "send them to the account", renew(100, 0));
+    fails(INCOMPLETE, "send them to the account dsdn1", renew(100, 0));
     assert_true(!paid && rig.submitted_cnt == 2);
 }
 

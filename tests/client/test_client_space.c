@@ -492,6 +492,8 @@ static void a_short_account_pays_only_what_is_needed(void **unused)
     t.afford_rc = DSDN_E_INCOMPLETE;
     fails(INCOMPLETE, "are missing", FUND(0, .files = 1));
     assert_lacks(rig.error.message, "lower --days");
+    assert_lacks(rig.error.message, "even without");
+    assert_has(rig.error.message, "Send tokens to the account dsdn1");
 }
 
 static void overtake(void)

@@ -115,7 +115,7 @@ cp -r "$DSDN_HOME" poor && rm poor/key && poor=$(dsdn keys make --home poor) || 
 alone=$(in_all words.wasm) all=$(in_all words.wasm --input text --store total)
 say Transfer '{"to":"'"$poor"'","amount":{"asset":0,"units":"'$((10#${alone/./}))'"},"memo_hash":null,"max_fee":{"asset":0,"units":"1000000000"}}'
 refuses 6 "$all tokens are needed" dsdn run --public words.wasm --input text --store total --home poor
-grep -q "the balance is $alone.*account $poor" err && [ ! -e poor/files ] || fail "enough for the module alone: $(cat err)"
+grep -q "the balance is $alone.*account $(dsdn address --home poor)" err && [ ! -e poor/files ] || fail "enough for the module alone: $(cat err)"
 ends 0 dsdn rewards --home poor
 says "this key operates no node" err
 

@@ -36,7 +36,7 @@ tokens=$(printf '0.%08d' $rent)
 dsdn upload film --home poor >out 2>err
 got=$?
 [ $got = 6 ] || fail "an upload without money ends with $got: $(cat err)"
-grep -q "$tokens are missing.*$(cat key)" err || fail "what lacks, and how to get it: $(cat err)"
+grep -q "$tokens are missing.*$(dsdn address "$(cat key)" | head -n 1)" err || fail "what lacks, and how to get it: $(cat err)"
 [ -z "$(find network/node-*/ -path '*objects*' -type f)" ] || fail "bytes moved though nobody pays"
 dsdn rent pay nothing >out 2>err && fail "a payment of nothing"
 refuses 6 BALANCE_TOO_LOW dsdn stake --yes "$(printf '%064d' 7)" 1 --home poor

@@ -20,6 +20,7 @@
 #include "products/storage/files/renewal.h"
 #include "sinks/transfer/credit.h"
 #include "views/reports/report.h"
+#include "views/address.h"
 #include "views/tokens.h"
 
 #include <sys/param.h>
@@ -268,16 +269,16 @@ static uint64_t full_rent(const struct remote *r, uint64_t bytes)
 
 static int fail_short(const struct remote *r, const char *purpose, uint64_t needed, struct dsdn_error *error)
 {
-    char tokens[CLI_TOKENS_LEN], balance[CLI_TOKENS_LEN], key[65];
+    char tokens[CLI_TOKENS_LEN], balance[CLI_TOKENS_LEN], address[ADDRESS_TEXT_LEN];
     const struct dsdn_rent_view view = view_of(r);
     const struct dsdn_renewal renewal = renewal_of(r);
     if (*r->server) return remote_fail_as_server(r, needed, error);
     bool draws = renewal.limited && remote_balance(r) >= gas_fee(r, 1);
     if (draws && needed <= remote_balance(r) + dsdn_renewal_available(&view)) return fail_limit(r, error);
-    dsdn_hex_encode(draws ? renewal.payer : r->options.key->public_key, 32, key);
+    address_text(draws ? renewal.payer : r->options.key->public_key, address);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the space needs %s tokens %s, and has %s; run `%s`, or send tokens to %s",
                      cli_tokens_text(needed, tokens), purpose, cli_tokens_text(remote_balance(r), balance),
-                     r->funding ? r->funding : "dsdn bucket fund TOKENS", key);
+                     r->funding ? r->funding : "dsdn bucket fund TOKENS", address);
 }
 
 /* What keeping the date adds to `rent`.  A date within the days that are kept paid needs nothing. */

@@ -15,6 +15,7 @@
 #include "services/host/tracker.h"
 #include "sinks/transfer/credit.h"
 #include "statemachine/nonces.h"
+#include "views/address.h"
 #include "views/tokens.h"
 
 #include <limits.h>
@@ -179,9 +180,9 @@ static uint64_t cost_of_payment(const struct read_payer *p)
 
 static int check_can_pay(const struct read_payer *p, const struct read_ledger *l, struct dsdn_error *error)
 {
-    char tokens[CLI_TOKENS_LEN], key[65];
+    char tokens[CLI_TOKENS_LEN], address[ADDRESS_TEXT_LEN];
     const uint64_t cost = cost_of_payment(p);
-    dsdn_hex_encode(p->options.payer.key->public_key, 32, key);
+    address_text(p->options.payer.key->public_key, address);
     if (p->declined) return dsdn_fail(error, DSDN_E_INTERRUPTED, "the payment was declined");
     if (cost > p->options.budget)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
@@ -197,7 +198,7 @@ static int check_can_pay(const struct read_payer *p, const struct read_ledger *l
     if (cost > spendable(p))
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "full speed costs %s tokens a GiB; send tokens to the account %s",
-                         cli_tokens_text(dsdn_read_price(state_of(p)), tokens), key);
+                         cli_tokens_text(dsdn_read_price(state_of(p)), tokens), address);
     if (coordinators_have_route(p->options.coordinators)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "there is no way to submit payments; use --coordinator or --join");
 }

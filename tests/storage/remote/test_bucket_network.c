@@ -3,6 +3,8 @@
 /* The transactions, rent and transfers of a space (bucket_remote.h, payer.h) on a real ledger.  Coordinators and nodes are mocks. */
 #include "tests/storage/remote/bucket_rig.h"
 
+#include "views/address.h"
+
 /* ---- changes ---- */
 
 static void packs_declare_each_container_once(void **unused)
@@ -192,7 +194,7 @@ static void the_least_balance_is_what_the_log_accepts_an_hour_later(void **unuse
     set_balance(fees + least - 1);
     assert_int_equal(submit_changes(pack_of(1, 100, 3)), DSDN_E_INCOMPLETE);
     assert_has(error.message, "for rent and fees");
-    assert_has(error.message, "send tokens to %s", hex_of(bucket.owner));
+    assert_has(error.message, "send tokens to %s", address_text(bucket.owner, (char[ADDRESS_TEXT_LEN]){0}));
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         open_remote(0, 0);
         set_balance(cases[i][0]);

@@ -10,6 +10,7 @@
 
 #include "products/storage/client/files/upload.h"
 #include "products/compute/client/work/privacy.h"
+#include "views/address.h"
 #include "views/tokens.h"
 
 #include "roles/amount.h"
@@ -69,15 +70,15 @@ int client_job_await_workers(const struct job *j, struct dsdn *a, const struct w
 
 static int check_balance(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error)
 {
-    char all[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
+    char all[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], address[ADDRESS_TEXT_LEN];
     const uint64_t needed = dsdn_capped_add(fee, bill->files);
     if (needed <= bill->spendable) return DSDN_OK;
-    dsdn_hex_encode(a->key.public_key, 32, key);
+    address_text(a->key.public_key, address);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "%s tokens are needed, %s of them for the run, and the balance is %s: %s are missing.  Nothing was "
                      "paid.  Send tokens to the account %s",
                      cli_tokens_text(needed, all), cli_tokens_text(fee, run), cli_tokens_text(bill->spendable, there),
-                     cli_tokens_text(needed - bill->spendable, lacks), key);
+                     cli_tokens_text(needed - bill->spendable, lacks), address);
 }
 
 static uint64_t cost_of_files(const struct job_bill *bill)

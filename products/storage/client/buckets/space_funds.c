@@ -11,6 +11,7 @@
 #include "roles/dsdn.h"
 #include "roles/rent/queries.h"
 #include "products/storage/buckets/fill.h"
+#include "views/address.h"
 #include "views/tokens.h"
 
 #include <sys/param.h>
@@ -182,7 +183,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const st
 {
     struct dsdn *a = s->client;
     struct remote_quote quote;
-    char tokens[3][CLI_TOKENS_LEN], key[65];
+    char tokens[3][CLI_TOKENS_LEN], address[ADDRESS_TEXT_LEN];
     uint64_t wanted = shortfall(s, dsdn_capped_add(bytes, ahead), settings, &quote);
     uint64_t lacks = shortfall(s, bytes, settings, &quote), balance = balance_of(a, a->key.public_key);
     uint64_t units = dsdn_capped_add(MAX(wanted, lacks), quote.spare);
@@ -193,14 +194,12 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const st
     const bool can_renew = dsdn_capped_add(cost_of_transfer(s, lacks), renewal_fee) <= balance;
     if (dsdn_capped_add(cost_of_transfer(s, units), can_renew ? renewal_fee : 0) > balance) units = lacks;
     uint64_t all = cost_of_transfer(s, units);
-    if (all > balance) {
-        dsdn_hex_encode(a->key.public_key, 32, key);
+    if (all > balance)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "%s tokens are needed for %s, and the balance is %s: %s are missing.  Send tokens to the account %s%s",
                          cli_tokens_text(all, tokens[0]), COUNTED(quote.days, "day", "days"), cli_tokens_text(balance, tokens[1]),
-                         cli_tokens_text(all - balance, tokens[2]), key,
-                         all - balance < quote.rent ? ", or lower --days" : "; even without the rent, the balance would not be enough");
-    }
+                         cli_tokens_text(all - balance, tokens[2]), address_text(a->key.public_key, address),
+                         all - balance < quote.rent ? ", or lower --days" : "");
     agent_info(a, TR(a, "moving %s tokens to space %u, for fees and the rent of %s"), cli_tokens_text(units, tokens[0]), s->options.number,
                TR_COUNTED(a, quote.days, "day", "days"));
     int rc = agent_confirm(a, &(struct dsdn_price){MIN(all + renewal_fee, balance), balance, quote.days, 0}, error);
