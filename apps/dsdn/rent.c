@@ -23,8 +23,6 @@ static struct {
 
 /* ---- notices ---- */
 
-#define CENTURY_MS (36525 * UINT64_C(86400000))
-
 static bool warnings_withheld;
 
 void withhold_rent_warnings(void)
@@ -81,7 +79,7 @@ static void tell_rent_after_locks(const struct session *s, const struct holdings
 static void tell_date_of_funds(const struct session *s, const struct dsdn_funds *funds)
 {
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
-    if (funds->renews && funds->deletion_ms > agent_now(s->client) + CENTURY_MS) {
+    if (funds->renews && client_rent_is_far(s->client, funds->deletion_ms)) {
         agent_info(s->client, spoken("you have %s tokens in all; rent renews from your account, which keeps your data for more than 100 years"),
                    cli_tokens_text(funds->total, tokens));
         return;
@@ -98,7 +96,7 @@ static void tell_date_of_funds(const struct session *s, const struct dsdn_funds 
 /* Without writes and services, nothing stops before the data is in danger. */
 static bool shows_end_of_account(const struct session *s, const struct holdings *sum)
 {
-    return (sum->funds.fees_per_day || sum->services_per_month) && sum->empty_ms < agent_now(s->client) + CENTURY_MS;
+    return (sum->funds.fees_per_day || sum->services_per_month) && !client_rent_is_far(s->client, sum->empty_ms);
 }
 
 static void tell_funds(const struct session *s, const struct holdings *sum)
@@ -143,7 +141,7 @@ void print_funds(const struct session *s, bool as_notice)
     if (as_notice) return;
     say_line(spoken("balance      %s tokens in all: the account, its spaces and their unused rent"),
              cli_tokens_text(funds.total, tokens));
-    if (ends) say_line(spoken("kept until   %s"), report_date(spoken, funds.deletion_ms, date));
+    if (ends) say_line(spoken("kept until   %s"), client_rent_date(s->client, funds.deletion_ms, date));
     say_line(spoken("next month   %s tokens of rent for what you store now, at today's price"),
              cli_tokens_text(rent, tokens));
     if (services)
@@ -214,7 +212,7 @@ static void print_space_rent(void *self, uint32_t number, const uint8_t key[32])
     if (rent.bytes && !rent.used_up && rent.deletion_ms == UINT64_MAX)
         printf(spoken("; %llu bytes last indefinitely"), (unsigned long long)rent.bytes);
     else if (rent.bytes && !rent.used_up)
-        printf(spoken("; %llu bytes last until %s"), (unsigned long long)rent.bytes, report_date(spoken, rent.deletion_ms, date));
+        printf(spoken("; %llu bytes last until %s"), (unsigned long long)rent.bytes, client_rent_date(a, rent.deletion_ms, date));
     const struct dsdn_rent_view view = client_rent_view(a, key);
     const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
     if (renewal.limited)
@@ -321,11 +319,11 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     if (rent.used_up)
         say_line("%s", spoken("the rent ran out, and the files were deleted"));
     else if (rent.bytes)
-        say_line(spoken("lasts until  %s"), report_date(spoken, rent.deletion_ms, date));
+        say_line(spoken("lasts until  %s"), client_rent_date(s->client, rent.deletion_ms, date));
     if (rent.debt)
         say_line(spoken("arrears      %s tokens are owed; uploads need them paid first"), cli_tokens_text(rent.debt, one));
     else if (rent.arrears_ms < rent.deletion_ms)
-        say_line(spoken("grace from   %s"), report_date(spoken, rent.arrears_ms, date));
+        say_line(spoken("grace from   %s"), client_rent_date(s->client, rent.arrears_ms, date));
     print_work_rent(s);
     return visit_spaces(&(struct visit){.session = s}, print_space_rent);
 }

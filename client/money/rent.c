@@ -41,6 +41,18 @@ bool client_rent_renews(const struct dsdn *a, const uint8_t owner[32])
     return dsdn_renewal_of(&view).on;
 }
 
+bool client_rent_is_far(const struct dsdn *a, uint64_t time_ms)
+{
+    enum { CENTURY_DAYS = 36525 };
+    return time_ms > agent_now(a) + CENTURY_DAYS * DSDN_DAY_MS;
+}
+
+const char *client_rent_date(const struct dsdn *a, uint64_t time_ms, char *out)
+{
+    if (time_ms != UINT64_MAX && client_rent_is_far(a, time_ms)) return TR(a, "more than 100 years from now");
+    return report_date(a->words, time_ms, out);
+}
+
 /* ---- keeping the date ---- */
 
 struct rent_keeper client_rent_keeper(const struct dsdn *a, const uint8_t owner[32])

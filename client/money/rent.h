@@ -46,6 +46,11 @@ uint64_t client_rent_top_up(const struct dsdn *a, const uint8_t owner[32], uint3
  * shortfall is a warning, or INCOMPLETE if the paid time ends within a week. */
 int client_rent_keep_alive(struct dsdn *a, const uint8_t owner[32], uint32_t days, struct dsdn_error *error);
 
+/* client_rent_is_far: the time is more than 100 years away.  client_rent_date says only that of such a time, and is otherwise report_date.
+ * `out` has REPORT_DATE_LEN bytes. */
+bool client_rent_is_far(const struct dsdn *a, uint64_t time_ms);
+const char *client_rent_date(const struct dsdn *a, uint64_t time_ms, char *out);
+
 /* client_rent_is_due: dsdn_renew_rent would pay something. */
 bool client_rent_is_due(const struct dsdn *a, const uint8_t owner[32], uint64_t days);
 

@@ -638,6 +638,10 @@ static void reports_have_each_figure_in_its_place(void **unused)
     assert_has(p.text, " 0.00000002 tokens");
     assert_has(p.text, hex_of(space->key.public_key, 64));
     assert_has(p.json.bytes, "'space':1,");
+    deletion_ms = chain.time_ms + 36600 * DSDN_DAY_MS;
+    succeeds(describe(NULL));
+    assert_has(p.text, "lasts until: more than 100 years from now");
+    deletion_ms = 4;
     deletion_ms = 0;
     t.list_rc = DSDN_E_INCOMPLETE;
     succeeds(describe(NULL));

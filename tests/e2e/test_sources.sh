@@ -28,6 +28,11 @@ says "needs a backup"
 ends 0 dsdn upload body -q
 [ ! -s err ] || fail "the second upload warns: $(<err)"
 
+# ---- a rich account ----
+ends 0 dsdn rent
+says "kept until   more than 100 years from now"
+says "lasts until  more than 100 years from now"
+
 # ---- uploads ----
 { read -r _ && piped dsdn upload /dev/stdin --name rest; } <table
 stored rest body

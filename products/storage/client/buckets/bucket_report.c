@@ -251,7 +251,7 @@ static void print_space(const struct report *r, const struct client_space *s, ui
     report_line(r, TR(r, "buckets:     %llu"), (unsigned long long)buckets);
     report_line(r, TR(r, "balance:     %s tokens"), cli_tokens_text(money->balance, tokens));
     report_line(r, TR(r, "paid for:    %llu bytes"), (unsigned long long)money->paid_bytes);
-    if (deletion_ms != UINT64_MAX) report_line(r, TR(r, "lasts until: %s"), report_date(r->words, deletion_ms, date));
+    if (deletion_ms != UINT64_MAX) report_line(r, TR(r, "lasts until: %s"), client_rent_date(s->client, deletion_ms, date));
     if (money->commit_fees)
         report_line(r, TR(r, "fees:        about %s tokens for a small commit; the balance pays for %llu"),
                     cli_tokens_text(money->commit_fees, tokens),
