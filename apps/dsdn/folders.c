@@ -81,6 +81,9 @@ static int upload(const struct options *o, const char *const *paths, uint32_t cn
 {
     char derived[BUCKET_ADDRESS_CAP];
     struct visit v;
+    if (o->readers.cnt && address && !is_folder(*paths))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--reader is for files outside buckets, so leave out the dsdn:// address; `dsdn share` adds a reader to a whole bucket");
     if (o->readers.cnt) return dsdn_fail(error, DSDN_E_USAGE, "--reader is for single files; `dsdn share` adds a reader to a bucket");
     int rc = address ? DSDN_OK : address_of_folder(o, *paths, derived, error);
     if (rc) return rc;

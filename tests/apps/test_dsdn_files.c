@@ -436,6 +436,7 @@ static void folders_get_their_options(void **unused)
         {"upload - dsdn://abc", 1, "needs a key"},
         {"upload a dsdn://abc/k --name n", 1, "leave out --name"},
         {"upload d --erasure 2+1 --copies 2", 1, "--copies has no effect"},
+        {"upload a dsdn://abc/a --reader CAROL", 1, "leave out the dsdn:// address"},
         {"upload d --reader CAROL", 1, "--reader is for single"},
         {"sync d dsdn://abc --delete -n", 0,
          "writes=0|dry=1 deletes=1 checksum=0|!finish|2 with a new time or mode, 3 deleted, 4 unchanged (dry "

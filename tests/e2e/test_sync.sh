@@ -49,6 +49,7 @@ says "using my-photos" err
 says " dsdn://my-photos"
 ends 0 dsdn bucket verify my-photos --json
 says '"packs":1,' # as estimated
+refuses 1 "dsdn upload FILE --reader ADDRESS" dsdn share dsdn://my-photos/a.txt "$reader"
 refuses 2 "from another folder" dsdn upload other/"My Photos"
 prints $'- 2024/\n6 a.txt\n4 bell??[2J' dsdn ls dsdn://my-photos
 prints "-rw-r-----            6 2020-02-03T04:05:06Z a.txt" dsdn ls -l dsdn://my-photos/a.txt

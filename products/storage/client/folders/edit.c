@@ -127,7 +127,10 @@ int folder_share(struct folders *f, const struct folder_place *place, const uint
     struct bucket_settings settings = *bucket_settings(place->bucket);
     if (folder_is_public(place)) return DSDN_OK;
     if (*place->key)
-        return dsdn_fail(error, DSDN_E_USAGE, "a reader gets the whole bucket; share dsdn://%s, or upload these files to a bucket of their own", place->name);
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "a reader gets the whole bucket; share dsdn://%s, or upload these files to a bucket of their own.  For one file, run "
+                         "`dsdn upload FILE --reader ADDRESS`, and then `dsdn share HASH` with the hash that it prints",
+                         place->name);
     if (!dsdn_key_valid(reader)) return dsdn_fail(error, DSDN_E_USAGE, "the reader's key is not a valid public key");
     for (uint32_t i = 0; i < settings.reader_cnt; i++)
         if (dsdn_equal32(settings.readers[i], reader)) return DSDN_OK;
