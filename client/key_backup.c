@@ -18,14 +18,26 @@ void client_key_backup_advise(const struct dsdn_options *client)
                   client->key_file ? client->key_file : in_home);
 }
 
+static int mark_path(const char *home, const uint8_t public_key[32], char path[AGENT_PATH_LEN])
+{
+    enum { PREFIX_BYTES = 8 };
+    char hex[2 * PREFIX_BYTES + 1], name[64];
+    dsdn_hex_encode(public_key, PREFIX_BYTES, hex);
+    (void)snprintf(name, sizeof name, "reminded-%s", hex);
+    return client_path(home, name, path, NULL);
+}
+
+bool client_key_backup_is_noted(const char *home, const uint8_t public_key[32])
+{
+    char path[AGENT_PATH_LEN];
+    return !mark_path(home, public_key, path) && access(path, F_OK) == 0;
+}
+
 /* The mark is not synced: if it is lost, the reminder comes once more. */
 bool client_key_backup_note(const char *home, const uint8_t public_key[32])
 {
-    enum { PREFIX_BYTES = 8 };
-    char hex[2 * PREFIX_BYTES + 1], name[64], path[AGENT_PATH_LEN];
-    dsdn_hex_encode(public_key, PREFIX_BYTES, hex);
-    (void)snprintf(name, sizeof name, "reminded-%s", hex);
-    if (client_path(home, name, path, NULL)) return true;
+    char path[AGENT_PATH_LEN];
+    if (mark_path(home, public_key, path)) return true;
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) return errno != EEXIST;
     close(fd);

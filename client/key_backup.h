@@ -12,5 +12,6 @@ void client_key_backup_remind(const struct dsdn *client);
 
 /* client_key_backup_note records that a key needs no further reminder.  False: that was known. */
 bool client_key_backup_note(const char *home, const uint8_t public_key[32]);
+bool client_key_backup_is_noted(const char *home, const uint8_t public_key[32]);
 
 #endif

@@ -203,10 +203,18 @@ static int start_log(const struct options *o, const char *genesis, struct client
     return rc;
 }
 
+/* As for a key that was split into shares, or recovered from them. */
+static bool is_backup_noted(const struct options *o, const char *hex)
+{
+    char home[PATH_LEN];
+    uint8_t key[32];
+    return options_home(o, "", home, sizeof home) && dsdn_hex_decode(hex, 32, key) && client_key_backup_is_noted(home, key);
+}
+
 static void print_key(const struct options *o, const char *hex, const uint8_t genesis[32], bool is_unverified)
 {
     char home[PATH_LEN];
-    home_advise_backup(o);
+    if (!is_backup_noted(o, hex)) home_advise_backup(o);
     puts(hex);
     dsdn_text_member_string(answer_details(), "public_key", hex);
     client_describe_id(answer_details(), "genesis", genesis);

@@ -23,6 +23,10 @@ echo body >body
 # ---- the key needs a backup ----
 ends 0 dsdn init "$(sed -n 's/^DSDN_COORDINATOR_URL="\(.*\)"/\1/p' "$DSDN_HOME/network")" --home fresh
 says "dsdn keys share" err
+ends 0 dsdn keys share -o part --home fresh
+ends 0 dsdn keys recover part-1 part-3 --home recovered
+ends 0 dsdn init "$(sed -n 's/^DSDN_COORDINATOR_URL="\(.*\)"/\1/p' "$DSDN_HOME/network")" --home recovered
+! grep "needs a backup" err || fail "a recovered key has a backup"
 ends 0 dsdn upload table -q --json
 says "needs a backup"
 ends 0 dsdn upload body -q
