@@ -215,7 +215,9 @@ says "Estimated costs"
 ends 6 dsdn estimate empty.wasm --input genesis.json
 ! grep "Estimated costs" out || fail "the estimate of a run has a monthly total"
 holds '.lines | length > 0 and all(.kind == "fee") and .[-1].price.usd == "0.050000000"' dsdn invoice --json
-diff <(dsdn invoice --csv) <(dsdn invoice --csv --owner "${key[alice]}" --key bob.key) || fail "the invoice depends on who asks"
+# shellcheck disable=SC2317 # await calls it, until no batch comes between the two
+invoices_agree() { diff <(dsdn invoice --csv) <(dsdn invoice --csv --owner "${key[alice]}" --key bob.key); }
+await invoices_agree || fail "the invoice depends on who asks"
 ends 0 dsdn invoice --from 2026-01-01 --to 2026-01-31
 says "leaves out that day" err
 unset "pid[bump]"
