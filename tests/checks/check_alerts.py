@@ -26,7 +26,7 @@ def publisher_codes():
 
 def reason_codes():
     codes = set()
-    for path in (ROOT / "services").rglob("*.c"):
+    for path in [*(ROOT / "services").rglob("*.c"), *(ROOT / "products").rglob("*.c")]:
         for argument in re.findall(r"(?:(?<!void )health_because\([^,]*,|\.disk_code =)([^,]*),", path.read_text()):
             found = publisher_codes() if "dsdn_publisher_state_name" in argument else re.findall(f'"({CODE})"', argument)
             expect(found, f"{path}: the reason code {argument.strip()} is not a literal")

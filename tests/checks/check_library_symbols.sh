@@ -9,7 +9,7 @@ export LC_ALL=C
 terminal='stdin|stdout|isatty|getpass|puts|(put|get)char|(__)?v?printf(_chk)?|(__isoc[0-9]+_)?v?scanf'
 exceptions=(
     libdsdn_sinks.a:output_typed.c.o # the output file "-" is standard output
-    libdsdn_views_core.a:records.c.o # escapes control characters if its stream is a terminal
+    libdsdn_views.a:records.c.o # escapes control characters if its stream is a terminal
 )
 
 nm --print-file-name --undefined-only --quiet {client,views,sinks,sinks/wasm,products/ledger/module,products/{storage,compute}/client}/lib*.a \

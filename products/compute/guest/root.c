@@ -169,8 +169,8 @@ static bool fill_root(struct guest *g)
     done = done && files_unpack(g);
     if (done && (!make_directories(g->directory) || chdir(g->directory) != 0))
         done = guest_refuse_file(g, g->directory);
-    // NOLINTNEXTLINE(clang-analyzer-unix.Chroot): the working directory is the new root already
     if (done && (fchdir(outside) != 0 || chroot(".") != 0)) done = guest_fail(g, "leaving the root");
+    // NOLINTNEXTLINE(clang-analyzer-unix.Chroot): the working directory is the new root already
     close_fd(&outside);
     return done;
 }
