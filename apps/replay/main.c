@@ -3,6 +3,7 @@
 #include "apps/replay/commands.h"
 #include "products/audit/books/database.h"
 #include "products/audit/plan/reading.h"
+#include "products/compute/audit/compute.h"
 #include "roles/dsdn.h"
 #include "views/output.h"
 
@@ -16,7 +17,6 @@
 #include "products/audit/derive/source.h"
 #include "products/phantom/node/derive.h"
 #include "products/phantom/views/register.h"
-#include "products/compute/audit/compute.h"
 #endif
 
 #include <errno.h>
